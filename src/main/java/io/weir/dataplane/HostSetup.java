@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Attaches the data path to interfaces, and keeps the host's kernel settings and the maps that describe the host in
- * step with the attachments, listeners and targets. For the engine's thread.
+ * Attaches the data path to interfaces. Updates the sysctls, and the maps that describe the host, whenever attachments,
+ * listeners or targets change. Only the engine's thread may use this class.
  */
 final class HostSetup {
 
@@ -55,7 +55,7 @@ final class HostSetup {
         refresh();
     }
 
-    /** Stops redirects first, because many drivers accept redirected frames only while they run a program. */
+    /** Stops XDP redirects first, because many drivers accept redirected frames only while they run XDP. */
     void detach(String name) {
         stopRedirects(name);
         log(sysctls.closeLocalnet(Optional.of(name)));
@@ -76,7 +76,7 @@ final class HostSetup {
         prepareStacked();
     }
 
-    /** Notes a listener's mode, and returns whether {@link #prepareAll} is needed to enable forwarding. */
+    /** Records a listener's mode. Returns true if {@link #prepareAll} must now enable IP forwarding. */
     boolean note(Image.Service service) {
         boolean forwarded = forwards();
         boolean isNat = !service.options().has(ServiceOptions.Flag.FULL_NAT)
@@ -86,7 +86,7 @@ final class HostSetup {
         return !forwarded && forwards();
     }
 
-    /** Notes a target, and returns whether {@link #prepareAll} is needed: it is the first IPv6 or loopback target. */
+    /** Records a target. Returns true for the first IPv6 or loopback target, which needs {@link #prepareAll}. */
     boolean note(Endpoint target) {
         boolean ipv6 = target.address().family() == IpAddress.Family.V6;
         boolean loopback = !ipv6 && target.address().isLoopback();
@@ -105,12 +105,11 @@ final class HostSetup {
         prepareStacked();
     }
 
-    /** The kernel settings that were changed, one line each. */
     List<String> changes() {
         return List.copyOf(changes);
     }
 
-    /** Forwarding is needed unless all listeners so far use full NAT or direct server return. */
+    /** IP forwarding is needed unless all listeners so far use full NAT or direct server return. */
     private boolean forwards() {
         return hasNatListener || !hasOtherListener;
     }
@@ -123,7 +122,7 @@ final class HostSetup {
         log(stacked.prepare(attachments.names(), forwards(), hasIpv6Target, needsLocalnet()));
     }
 
-    /** Called before attaching, so that the first packet can be forwarded. */
+    /** Call this before attaching the data path, so that the first packet can be forwarded. */
     private void enableForwarding(String name) {
         if (forwards()) {
             log(sysctls.forwardIpv4(name));
@@ -136,7 +135,7 @@ final class HostSetup {
         }
     }
 
-    /** Called after attaching, because the data path is what blocks outside packets to loopback addresses. */
+    /** Sets route_localnet. Attach the data path first, because it blocks outside packets to 127.0.0.0/8. */
     private void openLocalnet(String name) {
         if (needsLocalnet()) {
             log(sysctls.routeLocalnet(name));

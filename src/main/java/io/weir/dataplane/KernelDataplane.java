@@ -57,8 +57,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The data path in this host's kernel: maps, programs and hooks, pinned so that they outlive the process. Opening takes over the
- * pins of an earlier process. The data path keeps forwarding after it is closed.
+ * The data path in this host's kernel. Its maps, programs and hooks are pinned, so forwarding continues after this
+ * object is closed or the process exits. {@link #open} reuses the pins of an earlier process.
  */
 public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCounters, TrackedFlows {
 
@@ -122,11 +122,11 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     /**
-     * Loads the programs, takes over or creates the maps under the pin path, and replaces the programs of attached hooks. Where
-     * there is nothing to take over, the kernel may still verify programs afterwards: see {@link #awaitPrograms}.
+     * Loads the programs, reuses or creates the maps under the pin path, and replaces any attached programs. If nothing
+     * was pinned, the kernel may still be verifying programs when this method returns: see {@link #awaitPrograms}.
      *
-     * @param listening the client-facing interfaces
-     * @throws DataplaneException if the kernel, the pin path or the build do not allow it
+     * @param listening the names of the client-facing interfaces
+     * @throws DataplaneException if the kernel, the pin path or the compiled programs are unsuitable
      */
     public static KernelDataplane open(Settings settings, ObjectFiles files, Set<String> listening) {
         return open(
@@ -213,12 +213,12 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         });
     }
 
-    /** The reason if the kernel has refused the program that SNI routes need. Thread-safe. */
+    /** Returns why the kernel refused the BPF program for SNI routes; empty if it did not. Thread-safe. */
     public Optional<String> delayedBindingRefusal() {
         return delayedBindingRefusal;
     }
 
-    /** Invalidates cached next hops. Without a node, the data path still renews them every second. */
+    /** Invalidates cached next hops. When no Weir process runs, the data path renews them once a second. */
     @Override
     public void networkChanged() {
         KernelErrors.run(() -> {
@@ -235,12 +235,12 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(sourceNat::reviewPorts);
     }
 
-    /** Sets the MAC addresses of the other servers of each VIP that has a server on this host. Thread-safe. */
+    /** Stores the MAC addresses of a VIP's remote servers, for VIPs that also have a local server. Thread-safe. */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects.map(MapShape.SERVER_MACS), macs));
     }
 
-    /** Restricts this node to one share of the source ports. Shares are numbered from 0. Thread-safe. */
+    /** Restricts this node to one of {@code shares} partitions of the source ports, counted from 0. Thread-safe. */
     public void shareSourcePorts(int share, int shares) {
         tables.settings().writePortShare(share, shares);
     }
@@ -253,10 +253,11 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     @Override
     public long flowsOn(int target) {
         return KernelErrors.translate(() -> {
-            // active() includes closing flows but not silent connections, and open() the reverse.
+            // Neither counter is complete: active() omits connections idle past their timeout, open() omits closing
+            // ones.
             long own = halfOpen.on(target)
                     + Math.max(counters.active(target), counters.target(target).open());
-            // A shadow counts as a flow, because this node may still take it over.
+            // A flow replicated from a peer (a shadow) also counts, because this node may take it over.
             return own <= 0 && shadowTargets.has(target) ? 1 : own;
         });
     }
@@ -286,17 +287,17 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return KernelErrors.translate(() -> counters.tallies(targets));
     }
 
-    /** Changed kernel settings, one line each. */
+    /** Returns one message for each sysctl that was changed. */
     List<String> hostChanges() {
         return host.changes();
     }
 
-    /** Any thread may use the result until this object is closed. */
+    /** Returns the table of health checks. Any thread may use it until this object is closed. */
     public CheckTable checks() {
         return new CheckTable(objects.map(MapShape.CHECKS));
     }
 
-    /** Any thread may use the result until this object is closed. */
+    /** Returns the table of session persistence. Any thread may use it until this object is closed. */
     public PersistenceTable persistence() {
         return new KernelPersistence(objects.map(MapShape.PERSISTENCE), loaded.jiffies(), commands::now);
     }
@@ -305,7 +306,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return tables.loads();
     }
 
-    /** Counters of packets, targets and tables; readable from any thread until this closes. */
+    /** Returns the data path's counters. Any thread may read them until this object is closed. */
     public Counters counters() {
         return counters;
     }
@@ -332,23 +333,24 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(() -> commands.end(flows));
     }
 
-    /** Opens the stream of flow events. Only one may be open at a time. Close it before this object. */
+    /** Opens the stream of flow events. Only one stream may be open, and it must be closed before this object. */
     public EventSource events() {
         return KernelErrors.translate(() -> new FlowEvents(objects.map(MapShape.EVENTS), loaded.jiffies(), counters));
     }
 
-    /** Opens the stream of failed connections, for one reader. Close it before this object. */
+    /** Opens the stream of failed connections, for one reader. The stream must be closed before this object. */
     public KernelFailures failures(IndexLookup names) {
         return KernelErrors.translate(() -> new KernelFailures(objects::map, loaded.jiffies(), names));
     }
 
-    /** The result is thread-safe. Close it before this object. */
+    /** Returns a thread-safe object for {@code weir explain} and traces. It must be closed before this object. */
     public KernelInspection inspection(IndexLookup names) {
         return new KernelInspection(objects, commands, loaded.jiffies(), names);
     }
 
     /**
-     * The shadows of peers' flows, including those of an earlier process. Close it before this object.
+     * Opens the table of flows replicated from peers, including flows that an earlier process stored. The table must be
+     * closed before this object.
      *
      * @param proxyNames supplies the proxy names by number, as a new map after each change
      */
@@ -364,7 +366,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     /**
-     * The flows of this node, for replication to peers.
+     * Returns this node's own flows, for replication to peers.
      *
      * @param proxyNames supplies the proxy names by number, as a new map after each change
      */

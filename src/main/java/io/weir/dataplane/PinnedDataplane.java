@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a data path from its pins, with or without a running node. */
+/** Reads a data path from its pinned maps, whether or not a Weir process is running. */
 public final class PinnedDataplane implements AutoCloseable {
 
     private final PinDirectory pins;
@@ -61,7 +61,7 @@ public final class PinnedDataplane implements AutoCloseable {
     }
 
     /**
-     * Reads the installed configuration. It has no hooks if the data path is attached in another network namespace.
+     * Reads the configuration from the maps. Omits the hooks if they are attached in another network namespace.
      *
      * @throws DataplaneException if the maps cannot be read
      */
@@ -77,13 +77,13 @@ public final class PinnedDataplane implements AutoCloseable {
         return KernelErrors.translate(() -> new HostRecord(pins.root()).elsewhere(pins));
     }
 
-    /** The data path's counters. Readable until this object is closed. */
+    /** Returns the data path's counters, which can be read until this object is closed. */
     public Counters counters() {
         return new Counters(this::map);
     }
 
     /**
-     * Visits the confirmed flows in no particular order.
+     * Visits the flows whose handshake has completed, in no particular order.
      *
      * @param visitor returns false to stop
      */

@@ -31,8 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sets up source ports, routes and the port index for source NAT. Direct server return needs only the routes. The setup
- * happens when the first listener needs it, and stays until the data path is removed.
+ * Sets up source NAT: the range of source ports, the routes to targets, and the index that finds a flow by its source
+ * port. Direct server return needs only the routes. The setup happens when the first listener needs it, and stays until
+ * the data path is removed.
  */
 final class SourceNat {
 
@@ -41,7 +42,7 @@ final class SourceNat {
     private static final int FIRST_PORT = 1024;
     private static final int PORTS = 65_536 - FIRST_PORT;
 
-    /** If the host's local port range leaves fewer ports than this, {@link #RESERVED} is reserved for flows. */
+    /** If fewer ports than this lie outside ip_local_port_range, Weir reserves {@link #RESERVED} for source NAT. */
     private static final int FEWEST_PORTS = 16_384;
 
     private static final PortRange RESERVED = new PortRange(32_768, PortRange.MAX_PORT);
@@ -69,7 +70,6 @@ final class SourceNat {
         this.sysctls = new Sysctls(record);
     }
 
-    /** Sets up what a listener with these options needs. */
     void prepareFor(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.FULL_NAT) || options.has(ServiceOptions.Flag.HAIRPIN)) {
             start();
@@ -88,8 +88,8 @@ final class SourceNat {
     }
 
     /**
-     * Creates the port index for peers' flows. They can arrive before this node has a full NAT listener, for example
-     * while it joins a cluster.
+     * Creates the index of source ports for flows replicated from peers. Such flows can arrive before this node has a
+     * full NAT listener, for example while it joins a cluster.
      */
     synchronized void createPortIndex() {
         try {
@@ -101,7 +101,7 @@ final class SourceNat {
         }
     }
 
-    /** Finds this host's address towards each target, and lets the data path look routes up without forwarding. */
+    /** Finds the source address for each target, and enables route lookups that work with IP forwarding off. */
     synchronized void startRouting() {
         if (!isStarted) {
             targets.putAll(tables.targets().read());
@@ -123,9 +123,9 @@ final class SourceNat {
     }
 
     /**
-     * Handles a change of interfaces, addresses or routes. If a source address was replaced, its UDP flows are deleted,
-     * because their clients would keep them alive forever. TCP connections are kept, like the host's own, because the
-     * address may come back.
+     * Handles a change of interfaces, addresses or routes. If the host has lost a source address, the UDP flows that
+     * use the address are deleted, because their clients would keep them alive forever. TCP connections are kept, as
+     * the kernel keeps its own, because the address may come back.
      */
     synchronized void networkChanged(TrackedFlows flows) {
         if (!isStarted) {
@@ -154,7 +154,7 @@ final class SourceNat {
         flows.end(stranded);
     }
 
-    /** The kernel reports no change of its local port range, so this is called periodically. */
+    /** Call this periodically, because the kernel sends no event when ip_local_port_range changes. */
     synchronized void reviewPorts() {
         if (hasPorts) {
             choosePorts();
@@ -167,7 +167,7 @@ final class SourceNat {
         tables.settings().writeRouteInterface(DelayInterfaces.ROUTES.openForwarding(record));
     }
 
-    /** Flows get the ports that the kernel never gives to this host's own connections, so the two cannot collide. */
+    /** Chooses source ports for NAT that the kernel never assigns to this host's own connections. */
     private void choosePorts() {
         PortRange local = Sysctls.localPorts();
         int left = PORTS - (local.last() - Math.max(local.first(), FIRST_PORT) + 1);

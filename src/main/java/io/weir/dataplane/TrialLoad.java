@@ -24,13 +24,13 @@ import java.util.stream.Collectors;
  */
 public record TrialLoad(List<String> stoppers, List<String> losses) {
 
-    /** The size of the flow table does not matter to the verifier. */
+    /** The test uses the smallest flow table, because the table's size does not matter to the verifier. */
     private static final Sizes SMALLEST = new Sizes(1);
 
     /**
-     * Runs the test. Reports nothing if the user may not load programs.
+     * Loads the programs as a test. The result is empty if this user may not load BPF programs.
      *
-     * @throws io.weir.engine.DataplaneException if loading fails for another reason, such as lack of memory
+     * @throws io.weir.engine.DataplaneException if loading fails for a reason such as lack of memory
      */
     public static TrialLoad of(Desired desired, ObjectFiles files) {
         if (!PermissionAdvice.hasCapabilities()) {
@@ -69,7 +69,7 @@ public record TrialLoad(List<String> stoppers, List<String> losses) {
         return new TrialLoad(List.copyOf(stoppers), List.copyOf(losses));
     }
 
-    /** Equal refusals are listed once, because a kernel that is too old gives the same one for every program. */
+    /** Lists each distinct error once, because a kernel that is too old gives the same error for every program. */
     private static List<String> refusals(BpfObjects objects, List<String> programs, String consequence) {
         programs.forEach(objects::preload);
         return programs.stream()

@@ -1,5 +1,5 @@
 /**
- * The node's side of the data path. {@link io.weir.dataplane.KernelDataplane} implements the ports of {@code engine},
+ * The Java side of the data path. {@link io.weir.dataplane.KernelDataplane} implements interfaces of {@code engine},
  * {@code stats} and {@code flow} with {@code linux.bpf}. It connects the packages below, each of which uses only the
  * packages listed before it:
  * <ul>

@@ -46,7 +46,7 @@ public final class Daemon implements RunningNode, Configurations {
 
     private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
 
-    /** The engine runs at least once a second, but its writes to the kernel may wait for a busy processor. */
+    /** The engine counts as hung after this time. It runs every second, but kernel writes can wait for a busy CPU. */
     private static final long ENGINE_STALL_MS = 20_000;
 
     private final Node node;
@@ -59,10 +59,10 @@ public final class Daemon implements RunningNode, Configurations {
     private final VipReadiness readiness;
     private final Scheduler scheduler = new Scheduler();
 
-    /** Created last, because it reports readiness to systemd. A reload can run before that. */
+    /** Empty until startup is complete, because creating the notifier tells systemd that the node is ready. */
     private volatile Optional<SystemdNotifier> systemd = Optional.empty();
 
-    /** @throws IllegalStateException if a port is in use; the node's start is then undone */
+    /** @throws IllegalStateException if a port is in use; the node is then stopped and its changes are undone */
     public Daemon(Node node, RunRequest request) {
         Settings settings = request.desired().settings();
         this.node = node;
@@ -120,7 +120,7 @@ public final class Daemon implements RunningNode, Configurations {
                 () -> node.engine.now() - node.engine.lastTurn() < ENGINE_STALL_MS);
     }
 
-    /** Saves the client lists for the next start. A node with revisions stores the lists in its revisions instead. */
+    /** Saves the allow and deny lists for the next start, unless they are stored in configuration revisions. */
     private void saveClientLists() {
         configuration()
                 .filter(desired -> source.isPresent() && !desired.settings().revisions())
@@ -155,7 +155,7 @@ public final class Daemon implements RunningNode, Configurations {
         requests.request("the file has changed");
     }
 
-    /** Requests a reload if the file has changed during the start, except in the content of client lists. */
+    /** Requests a reload if the file was edited during startup. Changes inside allow or deny lists are ignored. */
     private void reloadIfChanged(ConfigSource from) {
         try {
             if (reload.preview(from.read()).stream()

@@ -74,8 +74,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A running node. The constructor starts its parts from top to bottom, and {@link #close} stops them in reverse order.
- * The other classes of this package read the parts from the fields.
+ * A running Weir instance. The constructor starts its components from top to bottom, and {@link #close} stops them in
+ * reverse order. The other classes of this package access the components through the fields.
  */
 public final class Node implements AutoCloseable {
 
@@ -112,7 +112,7 @@ public final class Node implements AutoCloseable {
     /**
      * Starts a node without waiting for the first health checks. A failed start leaves this host as it was.
      *
-     * @param own the node's own configuration; with revisions, the stored proxies replace its proxies
+     * @param own the local configuration; if revisions are enabled, the stored revision replaces its proxies
      * @param file the file that the configuration was read from
      */
     public static Node start(Desired own, Optional<Path> file) {
@@ -136,7 +136,7 @@ public final class Node implements AutoCloseable {
         this.pins = pins;
         this.resources = resources;
 
-        // 1. Choose the configuration: the stored revision if the node has revisions, otherwise its own.
+        // 1. Choose the configuration: the stored revision if revisions are enabled, otherwise the local one.
         ReadyFile.removeUnlessAttached(own.settings().pinPath());
         if (!pins.isAdopted() || !own.settings().revisions()) {
             RuntimeFile.RUNNING_REVISION.of(own.settings().pinPath()).remove();
@@ -215,7 +215,7 @@ public final class Node implements AutoCloseable {
         requireListening();
         statistics.start();
 
-        // 5. Join the cluster. Adding it to the resources again makes the node leave before its other parts stop.
+        // 5. Join the cluster. It is added to the resources a second time, so that it is closed before the rest.
         this.shared = resources.add(
                 new SharedConfiguration(own, stored, clusterService, local, probes::unresolved, counts),
                 SharedConfiguration::close);
@@ -256,7 +256,7 @@ public final class Node implements AutoCloseable {
                 .start(fixedTargets);
     }
 
-    /** Applies the settings that the engine does not handle. */
+    /** Applies the settings that the engine does not handle: the access log and keepalived's notify FIFO. */
     private void applySettings(Settings settings) {
         statistics.accessLog(settings.control().accessLog());
         vips.listen(settings.control().vrrpNotifyFifo());
@@ -331,7 +331,7 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    /** Stops the node after a later step of the start has failed, and leaves this host as it was. */
+    /** Stops the node and undoes its changes to the host. Call this if the caller's own startup fails. */
     void undoStart() {
         if (closed.compareAndSet(false, true)) {
             stop(resources, pins::undoStart);

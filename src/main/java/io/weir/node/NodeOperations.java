@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * The operations that the Java API and the admin API call. With {@code :revisions true}, a change of the configuration
- * becomes a revision for all nodes instead of going straight to the local engine.
+ * The operations that the Java API and the admin API call. With {@code :revisions true}, a configuration change is not
+ * sent directly to the local engine, but becomes a new revision that all nodes of the cluster apply.
  */
 final class NodeOperations extends EngineOperations {
 
@@ -44,7 +44,7 @@ final class NodeOperations extends EngineOperations {
         }
     }
 
-    /** Applies only the node-specific settings of a reloaded file. Requires revisions. */
+    /** Applies only the node-specific settings of a reloaded file. Requires {@code :revisions true}. */
     void replaceOwn(Desired desired) {
         revisions.orElseThrow().replaceOwn(desired);
         applySettings.accept(desired.settings());

@@ -21,7 +21,7 @@ import io.weir.node.vip.VipWatch;
 import java.util.List;
 import java.util.Optional;
 
-/** Registers a detector for each kind of outage. */
+/** Registers a detector for each kind of problem that a node reports. */
 final class NodeOutages {
 
     private NodeOutages() {}
@@ -81,7 +81,7 @@ final class NodeOutages {
                         "proxies with SNI routes accept no connection (" + String.join(", ", names) + "): " + refusal);
     }
 
-    /** A peer that died before this node started is not in the member list. It is reported as an unreachable seed. */
+    /** Lists the dead peers. A peer that died before this node started is reported as an unreachable seed address. */
     private static List<Outage> deadPeers(Cluster peers) {
         ClusterStatus cluster = peers.status();
         List<Outage> dead = cluster.nodes().stream()

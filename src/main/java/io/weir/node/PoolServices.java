@@ -14,15 +14,15 @@ import io.weir.stats.DataPathCounts;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Background tasks for target pools: stored persistence, connection resets and {@code :notify} programs. */
+/** Background tasks for targets: session persistence, connection resets and {@code :notify} programs. */
 final class PoolServices implements AutoCloseable {
 
     private static final long ROUND_MS = 500;
 
-    /** If no proxy uses stored persistence, a round only expires leftover entries, so rounds can be rare. */
+    /** The interval between scans of the persistence table if no proxy uses it, and only old entries must expire. */
     private static final long IDLE_ROUND_MS = 60_000;
 
-    /** The minimum pause after a round, as a multiple of its duration. This limits the cost of a large table. */
+    /** After a scan of the persistence table, the task pauses at least this many times as long as the scan took. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;

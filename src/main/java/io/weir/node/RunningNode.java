@@ -11,12 +11,12 @@ public interface RunningNode extends AutoCloseable {
     /** Waits for the first health checks, then notifies systemd. Another thread may stop the node meanwhile. */
     void awaitReady();
 
-    /** The active configuration, which can differ from the file. Empty if it is not known. */
+    /** Returns the active configuration, which can differ from the file; empty if it is not known. */
     default Optional<Desired> configuration() {
         return Optional.empty();
     }
 
-    /** One line for each interface, with the mode in which the data path is attached. */
+    /** Returns one line for each interface, with the XDP or TC mode in which the data path is attached. */
     List<String> attachments();
 
     /** Handles SIGHUP: reopens the log files, and requests a reload of the configuration without waiting for it. */

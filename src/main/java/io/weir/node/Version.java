@@ -6,10 +6,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import picocli.CommandLine.IVersionProvider;
 
-/** The version that the build has recorded. */
 public final class Version implements IVersionProvider {
 
-    /** The version, such as {@code 0.1.0}. A package reports its own version, which also identifies a snapshot. */
+    /** Returns the version, such as {@code 0.1.0}. A package's version wins, as it also identifies snapshot builds. */
     public static String text() {
         return Optional.ofNullable(System.getProperty("weir.package.version")).orElseGet(Version::built);
     }

@@ -37,7 +37,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** Long enough for a peer that has just joined, and for keepalived, which needs three results of weir-ready. */
+    /** How long entering standby waits. A new peer must sync, and keepalived must run weir-ready three times. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -50,7 +50,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
     private Optional<VipFile> vips = Optional.empty();
     private volatile boolean isStandby;
 
-    /** Published before the peers are queried, so that two nodes cannot enter standby relying on each other. */
+    /** Set before asking the peers whether they can take over, so that two nodes cannot enter standby at once. */
     private volatile boolean isLeaving;
 
     VipReadiness(Node node, Path pinPath) {
@@ -77,12 +77,12 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         node.outages().look();
     }
 
-    /** What a starting node still waits for: the state of its peers, or the first health checks. Once empty, it stays empty. */
+    /** Returns what a starting node is waiting for: its peers' state or the first health checks. Empty once started. */
     private Optional<String> starting() {
         return node.clusterService.flatMap(ClusterService::behind).or(node.probes::firstChecks);
     }
 
-    /** Why this host must not take a VIP although its data path is attached. */
+    /** Returns why this host must not take a VIP although its data path is attached; empty if it may. */
     private Optional<String> cannotForward() {
         return node.forwarding.standstill().or(() -> node.shared.revisions().flatMap(RevisionService::yields));
     }
@@ -178,7 +178,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
                 : bgp.trouble();
     }
 
-    /** Whether this host holds a VIP. Without reports from keepalived, this is derived from the host's addresses. */
+    /** Whether this host holds a VIP. Uses keepalived's reports, or the host's addresses if there are no reports. */
     private boolean hasVips() {
         Collection<VipRole> roles = node.vipRoles().values();
         HostAddresses host = HostAddresses.read();
@@ -222,7 +222,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         node.outages().look();
     }
 
-    /** Polls until the obstacle is gone. Returns the remaining obstacle after the timeout. */
+    /** Polls until the supplier returns empty. After the timeout, returns the supplier's last result. */
     private static Optional<String> await(Supplier<Optional<String>> obstacle) {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         Optional<String> last = obstacle.get();
@@ -237,7 +237,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         return last;
     }
 
-    /** The VIPs stay on this host, unless the data path is detached on stop. */
+    /** Stops the updates. The VIPs stay on this host, unless the node is configured to detach when it stops. */
     @Override
     public void close() {
         announcer.close();

@@ -20,7 +20,7 @@ interface Check {
     /** @throws IOException if the target does not answer, or answers incorrectly */
     CheckResult run(Probe probe, CheckConnection connection) throws IOException;
 
-    /** @param commands see {@link io.weir.model.Settings#commands} */
+    /** @param commands supplies the programs that the setting {@code :commands} defines, by name */
     static Check of(HealthCheck.Type type, Supplier<Map<String, List<String>>> commands, ProcessReaper reaper) {
         return switch (type) {
             case NONE -> (_, _) -> new CheckResult.Passed(Duration.ZERO, "not checked");

@@ -19,12 +19,12 @@ import java.util.concurrent.TimeUnit;
 import jdk.net.ExtendedSocketOptions;
 
 /**
- * The connection of one health check. One deadline covers the whole check. When it expires, the socket is closed, which
+ * The connection of one health check. One deadline covers the whole check: when it expires, the socket is closed, which
  * ends any blocking call. With per-read timeouts, a server that trickles bytes could delay the check forever.
  */
 final class CheckConnection implements AutoCloseable {
 
-    /** The phase of a check. The error message names what the check waited for. */
+    /** The phase of a check, with the error message for a timeout in that phase. */
     enum Phase {
         CONNECT("no answer to the connection"),
         TLS_HANDSHAKE("connected, but the TLS handshake did not end"),
@@ -68,7 +68,7 @@ final class CheckConnection implements AutoCloseable {
         closeSocket();
     }
 
-    /** Connects the way the proxy's clients do, with TLS if the check's type uses it. */
+    /** Connects to the target as a client's connection would, and adds TLS if the check's type uses it. */
     Socket stream(Probe probe) throws IOException {
         ClientPath way = probe.way();
         if (way.detour().isPresent()) {
@@ -91,9 +91,9 @@ final class CheckConnection implements AutoCloseable {
     }
 
     /**
-     * Waits for the target's SYN-ACK without completing the handshake: the kernel delays the last ACK by 200 ms, and
-     * closing the socket sends a reset first. Otherwise MySQL and MariaDB would accept the connection and count it as a
-     * failed login.
+     * Waits for the target's SYN-ACK without completing the handshake. With TCP_QUICKACK off, the kernel delays the
+     * last ACK by 200 ms, so closing the socket sends a reset first. After a complete handshake, MySQL and MariaDB
+     * would count a failed login.
      */
     void halfOpen(Probe probe) throws IOException {
         socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
@@ -143,7 +143,7 @@ final class CheckConnection implements AutoCloseable {
         return new CheckResult.Passed(elapsed(), message);
     }
 
-    /** Passes if the role that the database reported is the wanted one. */
+    /** Returns a passing result if the database has the wanted role (primary or replica), and otherwise a failure. */
     CheckResult hasRole(boolean isPrimary, CheckOptions.Role wanted) {
         String message = isPrimary ? "it is the primary" : "it is a replica";
         return isPrimary == (wanted == CheckOptions.Role.PRIMARY)

@@ -10,7 +10,7 @@ public enum CheckError {
     CONNECTION_RESET,
     /** The connection was established, but closed normally before the response. */
     CONNECTION_CLOSED,
-    /** No complete answer within the timeout of the check. */
+    /** The target sent no complete response within the check's timeout. */
     TIMEOUT,
     /** No router is reachable, or the next hop does not answer ARP or neighbor discovery. */
     NO_ROUTE,
@@ -18,15 +18,15 @@ public enum CheckError {
     NETWORK_UNREACHABLE,
     /** The interface of a link-local target does not exist. */
     NO_INTERFACE,
-    /** An unexpected HTTP status, or a nonzero exit code. */
+    /** The HTTP status was not an expected one, or the check's command had a nonzero exit code. */
     UNEXPECTED_STATUS,
     /** The response violates the protocol, or is not the expected one. */
     BAD_RESPONSE,
-    /** No common protocol version or cipher, or the server does not use TLS. */
+    /** The server supports no common TLS version or cipher, or does not use TLS. */
     TLS_FAILED,
     /** The certificate is untrusted, expired or for another name. Occurs only with {@code :verify-tls}. */
     BAD_CERTIFICATE,
-    /** Any other error of the kernel. */
+    /** Any other I/O error. */
     FAILED;
 
     /** The name in messages and in the API, as in {@code connection-refused}. */

@@ -9,7 +9,7 @@ import io.weir.model.ProxyProtocol;
 import java.util.Optional;
 
 /**
- * What a check must do to reach its target in the same way as a proxy's clients.
+ * Describes how a health check must connect to reach its target in the same way as the proxy's clients.
  *
  * @param header the PROXY protocol header to send first, if any
  * @param detour how to reach the VIP on the target; present only in direct server return

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** {@code :type :command}: runs a program from the node's own configuration file. Exit code 0 passes. */
+/** The check {@code :type :command}, which runs a program named in the node's file and passes on exit code 0. */
 record CommandCheck(Map<String, List<String>> commands, ProcessReaper reaper) implements Check {
 
     @Override
@@ -21,7 +21,7 @@ record CommandCheck(Map<String, List<String>> commands, ProcessReaper reaper) im
         try {
             Program.Outcome outcome =
                     Program.run(words, environment, probe.check().timeout(), reaper);
-            if (reaper.isClosed()) { // the reaper may have killed the program
+            if (reaper.isClosed()) { // the node is stopping, and may have killed the program
                 return CANCELLED;
             }
             CheckError error = outcome.exitCode().isPresent() ? CheckError.UNEXPECTED_STATUS : CheckError.TIMEOUT;

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file with the last known addresses of host names, for a start while no DNS server answers. Each line has a name and
- * its addresses, separated by blanks. The file is replaced as a whole, and damaged lines are skipped. It keeps at most
- * 4,096 names with 256 addresses each.
+ * A file with the last known addresses of host names, so that a node can start while DNS is down. Each line has a name
+ * and its addresses, separated by spaces. The file is replaced as a whole, and damaged lines are skipped. It keeps at
+ * most 4,096 names with 256 addresses each.
  */
 final class DnsCacheFile {
 
@@ -33,11 +33,11 @@ final class DnsCacheFile {
         this.file = new LineFile(file, OwnFiles.FOR_ALL, MAX_BYTES);
     }
 
-    /** Reads the addresses by name. Returns none if the file cannot be read, and logs that. */
+    /** Reads the addresses by name. If the file is unreadable, logs a warning and returns an empty map. */
     SortedMap<String, List<IpAddress>> read() {
         SortedMap<String, List<IpAddress>> names = new TreeMap<>();
         try {
-            String text = file.read().orElse(""); // invalid bytes spoil only their line
+            String text = file.read().orElse(""); // invalid UTF-8 affects only the line that contains it
             int damaged = 0;
             for (String line : (Iterable<String>) text.lines()::iterator) {
                 if (names.size() < MAX_NAMES && !add(line, names)) {
@@ -68,7 +68,7 @@ final class DnsCacheFile {
         }
     }
 
-    /** @param names addresses by name; names without addresses are left out */
+    /** Replaces the file's content. Names without addresses are omitted. */
     void write(SortedMap<String, List<IpAddress>> names) {
         List<String> lines = names.entrySet().stream()
                 .filter(name -> !name.getValue().isEmpty())

@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * {@code :type :dns} (RFC 1035, section 4.1). Without a {@code :query} it asks for the root name servers, and any reply
- * passes, even a refusal.
+ * The check {@code :type :dns} (RFC 1035, section 4.1). Without a {@code :query}, it asks for the root name servers and
+ * accepts any reply, even REFUSED.
  */
 record DnsCheck() implements Check {
     /** The query header after the id: recursion desired, one question. */

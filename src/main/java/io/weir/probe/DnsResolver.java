@@ -33,9 +33,9 @@ import org.xbill.DNS.lookup.NoSuchRRSetException;
 import org.xbill.DNS.lookup.ServerFailedException;
 
 /**
- * Resolves names using the hosts file, then the servers and search list of {@code resolv.conf}. The JDK's resolver has
- * its own cache and no timeout. This resolver queries the servers every time, for A and AAAA records in parallel, with
- * a timeout. A change of {@code resolv.conf} applies to the next lookup.
+ * Resolves names using the hosts file, then the servers and search list of {@code resolv.conf}. It replaces the JDK's
+ * resolver, which caches answers and has no timeout. This resolver queries the servers every time, for A and AAAA
+ * records in parallel, with a timeout. A change of {@code resolv.conf} applies to the next lookup.
  */
 public final class DnsResolver implements NameResolver {
 
@@ -126,7 +126,7 @@ public final class DnsResolver implements NameResolver {
                 .build();
     }
 
-    /** The resolver for one server. It repeats a query over TCP if the answer was truncated. */
+    /** Creates the resolver for one DNS server. The resolver repeats a query over TCP if the answer is truncated. */
     private static Resolver server(InetSocketAddress address) {
         SimpleResolver server = new SimpleResolver(address);
         server.setTimeout(SERVER_TIMEOUT);

@@ -7,7 +7,7 @@ import io.weir.model.Listen;
 import java.io.IOException;
 
 /**
- * Makes the data path deliver a check's connection to the VIP on the target, as it delivers client packets in direct
+ * Makes the data path deliver a health check to the VIP on a target, just as it delivers client packets in direct
  * server return.
  */
 public interface DsrCheckRouter {

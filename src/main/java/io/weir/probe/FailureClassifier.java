@@ -19,14 +19,14 @@ import java.util.Optional;
 import javax.net.ssl.SSLException;
 
 /**
- * Finds the reason why a connection failed. Where the JDK uses one exception for several reasons, the kernel's error
- * text decides.
+ * Finds the reason why a connection failed. If the JDK uses one exception class for several errors, the errors are told
+ * apart by their message.
  */
 final class FailureClassifier {
 
     /**
-     * Error texts of ENOBUFS, ENOMEM, EMFILE, ENFILE, and EPERM from a local firewall. They are problems of this host,
-     * not of the target.
+     * The messages of ENOBUFS, ENOMEM, EMFILE, ENFILE, and EPERM from a local firewall. These errors are problems of
+     * this host, not of the target.
      */
     private static final List<String> LOCAL_PROBLEMS =
             List.of("No buffer space", "Cannot allocate memory", "Too many open files", "Operation not permitted");
@@ -65,8 +65,8 @@ final class FailureClassifier {
     }
 
     /**
-     * Returns the error if this host has no route or link. Connecting a datagram socket looks up the route without
-     * sending anything.
+     * Returns an error message if this host has no route or link to the destination. The test connects a UDP socket,
+     * which looks up the route without sending anything.
      */
     private static Optional<String> routingError(DatagramSocket socket, InetSocketAddress destination)
             throws SocketException {

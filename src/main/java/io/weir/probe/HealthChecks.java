@@ -16,8 +16,8 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.Supplier;
 
 /**
- * Runs single health checks, each on a virtual thread with its own connection. The connection leaves this host like
- * that of any other program.
+ * Runs single health checks, each on a virtual thread with its own connection. The connection uses an ordinary socket
+ * of the kernel's network stack.
  */
 public final class HealthChecks implements AutoCloseable {
 
@@ -36,7 +36,6 @@ public final class HealthChecks implements AutoCloseable {
         this(DsrCheckRouter.NONE, Map::of);
     }
 
-    /** @param commands supplies the current {@link io.weir.model.Settings#commands} */
     public HealthChecks(DsrCheckRouter detours, Supplier<Map<String, List<String>>> commands) {
         this(Tls.ofThisHost(), detours, commands);
     }
@@ -84,7 +83,7 @@ public final class HealthChecks implements AutoCloseable {
         }
     }
 
-    /** Distinguishes a target that lacks the VIP from one that is down. */
+    /** After a failed direct server return check, tries the target's own address to see if only the VIP is missing. */
     private CheckResult explain(CheckResult result, Probe probe) {
         Optional<ClientPath.Detour> detour = probe.way().detour();
         return detour.isPresent()
@@ -103,12 +102,10 @@ public final class HealthChecks implements AutoCloseable {
         return new CheckConnection(probe.check().timeout(), deadlines, tls, detours);
     }
 
-    /** Checks whether the target accepts a TCP connection. */
     public CheckResult tcp(Endpoint target, Duration timeout) {
         return run(new Probe(target, of(Type.TCP, "/", timeout, HealthCheck.DEFAULT.expectedCodes())));
     }
 
-    /** Checks whether the target answers an HTTP GET with one of the expected codes. */
     public CheckResult http(Endpoint target, String path, Duration timeout, List<Integer> expectedCodes) {
         return run(new Probe(target, of(Type.HTTP, path, timeout, expectedCodes)));
     }

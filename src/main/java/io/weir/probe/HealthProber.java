@@ -46,17 +46,13 @@ public final class HealthProber implements AutoCloseable {
         void changed(ProxyTarget target, HealthTrack track);
     }
 
-    /**
-     * The present state of one target.
-     *
-     * @param last result of the last check; empty before the first
-     */
+    /** The current health state of one target. {@code last} is empty until the first check has finished. */
     public record Standing(Probe probe, HealthTrack track, Optional<CheckResult> last) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(HealthProber.class);
     private static final long WARNING_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
-    /** The limit on concurrent checks, which each need a descriptor and a stack. Further checks are queued. */
+    /** The limit on concurrent checks, because each needs a file descriptor and a stack. Further checks are queued. */
     static final int MAX_RUNNING = Math.clamp(Heap.LIMIT / (64 << 10), 1, 4096);
 
     private final Sink sink;
@@ -65,7 +61,7 @@ public final class HealthProber implements AutoCloseable {
     private final ScheduleRunner<ProxyTarget> runner;
     private final Map<ProxyTarget, WatchedTarget> watched = new HashMap<>();
 
-    /** The state of targets that are not checked now but may return. */
+    /** The state of targets that are not checked at present, but may be added again. */
     private final Map<ProxyTarget, WatchedTarget> paused = new HashMap<>();
 
     private final Deque<Runnable> waiting = new ArrayDeque<>();
@@ -78,7 +74,7 @@ public final class HealthProber implements AutoCloseable {
     }
 
     /**
-     * @param checker starts a check; its future never fails
+     * @param checker starts a check, and returns a future that never fails
      * @param clock the time in nanoseconds
      */
     HealthProber(
@@ -99,7 +95,7 @@ public final class HealthProber implements AutoCloseable {
         private Optional<CheckResult> last = Optional.empty();
         private CompletableFuture<CheckResult> running = new CompletableFuture<>();
 
-        /** Whether the running check began before a fresh result was requested. */
+        /** Whether the running check began before a fresh result was requested, so that a pass must be repeated. */
         private boolean isOutdated;
 
         WatchedTarget(Probe probe, Status known) {
@@ -113,11 +109,11 @@ public final class HealthProber implements AutoCloseable {
             if (!other.equals(probe)) {
                 track = track.under(other.check());
             }
-            probe = other; // even if equal, because the old probe would keep its old proxy in memory
+            // Assign even an equal probe, because the old probe would keep the old proxy configuration in memory.
+            probe = other;
         }
     }
 
-    /** Starts the checks, on a thread that ends with {@link #close}. */
     public HealthProber start() {
         runner.start();
         return this;
@@ -133,7 +129,8 @@ public final class HealthProber implements AutoCloseable {
 
     /**
      * @param remembered targets that are not checked now, but keep their status until they are checked again
-     * @param known a target's status from earlier checks, for example before a restart; the thresholds apply to it
+     * @param known returns a new target's initial status, for example from before a restart. Changing that status takes
+     *     the usual number of consecutive results
      */
     public void setTargets(
             Map<ProxyTarget, Probe> probes, Set<ProxyTarget> remembered, Function<ProxyTarget, Status> known) {
@@ -160,8 +157,8 @@ public final class HealthProber implements AutoCloseable {
     }
 
     /**
-     * Checks a target now. The result counts like any other. If a check of the target is running, its result is
-     * returned.
+     * Checks a target now. The result counts towards the target's status like a scheduled one. If a check of the target
+     * is already running, returns that check's result.
      *
      * @return empty if this prober does not check the target
      */
@@ -192,7 +189,7 @@ public final class HealthProber implements AutoCloseable {
                 })));
     }
 
-    /** Reports the status of these targets again, for a sink that has lost it. */
+    /** Reports the status of these targets to the {@link Sink} again, even though it has not changed. */
     public void reportAgain(Set<ProxyTarget> targets) {
         runner.locked(() -> targets.forEach(target -> Optional.ofNullable(watched.get(target))
                 .filter(entry -> entry.reported != Status.UNKNOWN)
@@ -207,7 +204,7 @@ public final class HealthProber implements AutoCloseable {
         });
     }
 
-    /** Starts the checks that are due. For tests without the thread. */
+    /** Starts the checks that are due. Tests call this instead of starting the scheduler thread. */
     void runOnce() {
         runner.runOnce();
     }
@@ -249,7 +246,7 @@ public final class HealthProber implements AutoCloseable {
         }
         runner.done(target);
         if (!entry.probe.equals(probe) || entry.isOutdated && result instanceof CheckResult.Passed) {
-            runner.beginNow(target); // the result is out of date
+            runner.beginNow(target); // the result is outdated, so check again
         } else {
             entry.last = Optional.of(result);
             entry.track = afterResult(entry.track, result);
@@ -296,7 +293,6 @@ public final class HealthProber implements AutoCloseable {
         }
     }
 
-    /** Stops starting checks and reporting results. */
     @Override
     public void close() {
         runner.close();

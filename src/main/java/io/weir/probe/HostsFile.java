@@ -29,17 +29,17 @@ final class HostsFile {
     private final Path file;
     private Optional<Version> read = Optional.empty();
 
-    /** The cached lookups. Other names are not kept, because an ad-blocking hosts file has hundreds of thousands. */
+    /** Caches only the names that were looked up, because an ad-blocking hosts file has hundreds of thousands. */
     private final Map<String, List<IpAddress>> names = new HashMap<>();
 
     HostsFile(Path file) {
         this.file = file;
     }
 
-    /** Identifies one version of the file. {@code key} is the file key, which changes if the file is replaced. */
+    /** Identifies one version of the file. {@code key} holds the device and inode, which change on replacement. */
     record Version(Instant modified, long bytes, String key) {}
 
-    /** The addresses of a name; empty if the file does not have it. */
+    /** Returns the addresses of a name; empty if the hosts file does not list the name. */
     synchronized List<IpAddress> addresses(String host) {
         Optional<Version> present = version();
         boolean isSettled = present.filter(
@@ -52,7 +52,7 @@ final class HostsFile {
         return names.computeIfAbsent(key(host), this::find);
     }
 
-    /** The present version; empty if there is no file. */
+    /** Returns the current version of the hosts file; empty if the file does not exist. */
     Optional<Version> version() {
         try {
             BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
@@ -69,7 +69,7 @@ final class HostsFile {
                     .flatMap(line -> address(line, name).stream())
                     .toList();
         } catch (IOException | UncheckedIOException unreadable) {
-            return List.of(); // treat it like a missing file
+            return List.of(); // treat an unreadable file like a missing file
         }
     }
 
@@ -82,7 +82,7 @@ final class HostsFile {
         try {
             return Optional.of(IpAddress.parse(words[0].split("%", 2)[0]));
         } catch (IllegalArgumentException noAddress) {
-            return Optional.empty(); // the C library skips such a line, too
+            return Optional.empty(); // skip a line with an invalid address, as the C library does
         }
     }
 

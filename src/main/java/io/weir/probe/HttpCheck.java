@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * {@code :type :http} and {@code :https}. Sends one request on a new connection and does not follow redirects. It reads
- * the body for a short time, because closing while the server is still sending would cause a reset.
+ * The checks {@code :type :http} and {@code :https}. A check sends one request on a new connection, and does not follow
+ * redirects. It reads the body briefly, because closing while the server is still sending would cause a reset.
  */
 record HttpCheck() implements Check {
 
@@ -82,7 +82,7 @@ record HttpCheck() implements Check {
                 left = (end - System.nanoTime()) / 1_000_000;
             }
         } catch (IOException late) {
-            // the check needs only the status
+            // Ignore the error, because the result of the check is already known.
         }
     }
 }

@@ -25,7 +25,7 @@ final class HttpHead {
     private int length;
     private int status;
 
-    /** The offset of the final response's header. */
+    /** The offset in {@link #bytes} at which the final (non-1xx) response begins. */
     private int start;
 
     private int bodyStart;
@@ -107,7 +107,7 @@ final class HttpHead {
         return new String(bytes, from, length, StandardCharsets.ISO_8859_1);
     }
 
-    /** The position after the next empty line. */
+    /** Returns the offset after the next empty line, which ends a response header. */
     private int end(int from) throws IOException {
         int start = from;
         while (true) {
@@ -120,7 +120,7 @@ final class HttpHead {
         }
     }
 
-    /** The position of the next LF. Reads more if it has not arrived yet. */
+    /** Returns the offset of the next line feed, and reads from the stream until one arrives. */
     private int lineEnd(int from) throws IOException {
         int at = from;
         while (true) {

@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * {@code :type :mysql}, for MySQL and MariaDB. The check always attempts a login, because the server blocks a host that
- * often disconnects before logging in (max_connect_errors). Without a {@code :user}, "access denied" counts as a pass.
+ * The check {@code :type :mysql}, for MySQL and MariaDB. It always attempts a login, because the server blocks a host
+ * that often disconnects without one (max_connect_errors). Without a {@code :user}, "access denied" counts as a pass.
  */
 record MysqlCheck() implements Check {
     static final String DEFAULT_USER = "weir";
@@ -27,14 +27,14 @@ record MysqlCheck() implements Check {
             SendExpect.littleEndian(0x88201, 4) + SendExpect.littleEndian(1 << 24, 4) + (char) 33 + "\0".repeat(23);
 
     /**
-     * MariaDB's request for ed25519 authentication. A reply without the length of a signature counts as a broken
-     * handshake.
+     * MariaDB's request for ed25519 authentication. The reply must be as long as a signature, or the server counts a
+     * broken handshake.
      */
     private static final String ED25519 = (char) 0xfe + "client_ed25519\0";
 
     private static final int SIGNATURE_BYTES = 64;
 
-    /** The highest packet number allowed in a login, which can take several rounds for each of several methods. */
+    /** The highest packet sequence number in a login. The server may try several methods, each in several rounds. */
     private static final int LAST_LOGIN_PACKET = 15;
 
     /**
@@ -50,7 +50,7 @@ record MysqlCheck() implements Check {
 
     private static final Pattern HEADER = Pattern.compile("(?s)^(.)(.)\\x00.");
 
-    /** A row with one digit, and the packet that ends the result. */
+    /** Matches a result row that contains one digit, followed by the EOF packet. */
     private static final Pattern ROW = Pattern.compile("(?s)\\x02\\x00\\x00.\\x01([0-9])\\x05\\x00\\x00.\\xfe.{4}");
 
     @Override

@@ -6,15 +6,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** Resolves host names to addresses. */
 public interface NameResolver {
 
     /** Looks up both address families. The future never fails, and completes within seconds. */
     CompletableFuture<Answer> resolve(String host);
 
     /**
-     * A value that changes when the hosts file changes, so that names can be resolved again before their next refresh.
-     * Never blocks for long.
+     * Returns a value that changes whenever the hosts file changes. The caller polls it to resolve names again before
+     * their next refresh. Never blocks for long.
      */
     default Object localVersion() {
         return "";
@@ -28,7 +27,7 @@ public interface NameResolver {
      */
     record Answer(Result v4, Result v6, boolean isWhole) {
 
-        /** The answer of a DNS server. */
+        /** Creates an answer from a DNS server, which may contain only some of the addresses. */
         public Answer(Result v4, Result v6) {
             this(v4, v6, false);
         }
@@ -44,7 +43,6 @@ public interface NameResolver {
                     .toList();
         }
 
-        /** The usable addresses of both families; may be empty. */
         public List<IpAddress> addresses() {
             return Stream.of(v4, v6)
                     .flatMap(result -> result instanceof Result.Found found ? found.addresses().stream() : Stream.of())

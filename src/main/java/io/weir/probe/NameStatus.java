@@ -6,15 +6,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The state of a host name.
+ * The DNS state of a host name.
  *
  * @param addresses the addresses in use, sorted: those of the last successful lookup (possibly by an earlier process),
- *     plus those that have been missing only once
+ *     plus those that were missing from only one answer
  * @param lastSuccess the time of this process's last successful lookup
- * @param consecutiveFailures failed lookups since the last success
  * @param lastError why the last lookup failed; empty if it succeeded
- * @param refused unusable addresses in the last answer, each with the reason
- * @param former addresses from earlier lookups that may return
+ * @param refused the unusable addresses in the last answer, each with the reason
+ * @param former the addresses that earlier lookups returned and that are no longer in use
  */
 public record NameStatus(
         String host,
@@ -31,7 +30,6 @@ public record NameStatus(
         former = List.copyOf(former);
     }
 
-    /** Creates a status without former addresses. */
     public NameStatus(
             String host,
             List<IpAddress> addresses,
@@ -42,7 +40,6 @@ public record NameStatus(
         this(host, addresses, lastSuccess, consecutiveFailures, lastError, refused, List.of());
     }
 
-    /** Creates a status without refused addresses. */
     public NameStatus(
             String host,
             List<IpAddress> addresses,

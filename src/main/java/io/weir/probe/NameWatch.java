@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Resolves host names periodically: at once, and then at their refresh interval, give or take 10 %. It ignores the TTL
- * of DNS records. If a lookup fails or finds no address, the old addresses stay. With a cache file, the last addresses
+ * Resolves host names immediately, and then at their refresh interval, plus or minus 10 %. The TTL of DNS records is
+ * ignored. If a lookup fails or finds no address, the old addresses stay in use. With a cache file, the last addresses
  * are also known after a restart.
  */
 public final class NameWatch implements AutoCloseable {
@@ -33,10 +33,10 @@ public final class NameWatch implements AutoCloseable {
     /** Receives the results. Calls come from one thread at a time, and in order. They must not block. */
     public interface Sink {
 
-        /** A lookup found addresses, which may be the same as before. */
+        /** Called when a lookup has found addresses, even if they have not changed. */
         void resolved(NameStatus status);
 
-        /** A lookup failed. The status has the addresses that stay in use. */
+        /** Called when a lookup has failed. The status contains the old addresses, which stay in use. */
         void failed(NameStatus status);
     }
 
@@ -57,10 +57,9 @@ public final class NameWatch implements AutoCloseable {
     private boolean unsaved;
     private AddressRoom room = AddressRoom.UNLIMITED;
 
-    /** How many bytes of the heap budget {@link #room} the addresses of all names use. */
+    /** The estimated heap use of all names' addresses, in bytes. {@link #room} sets the limit. */
     private long need;
 
-    /** @param file the cache file for the last addresses, if there is one */
     public NameWatch(Sink sink, NameResolver resolver, Optional<Path> file) {
         this(sink, resolver, file, System::nanoTime, InstantSource.system(), new Random());
     }
@@ -95,13 +94,12 @@ public final class NameWatch implements AutoCloseable {
         }
     }
 
-    /** Starts the lookups, on a thread that ends with {@link #close}. */
     public NameWatch start() {
         runner.start();
         return this;
     }
 
-    /** Sets the memory limit for addresses. An answer that exceeds it counts as a failed lookup. */
+    /** Sets the memory limit for addresses. A DNS answer that would exceed the limit counts as a failed lookup. */
     public void setRoom(AddressRoom other) {
         runner.locked(() -> {
             room = other;
@@ -111,7 +109,7 @@ public final class NameWatch implements AutoCloseable {
         });
     }
 
-    /** The heap for a name's addresses. A former address costs a quarter, as it has no checks or metrics. */
+    /** Estimates the heap use of a name. A former address counts a quarter, because it has no checks or metrics. */
     private long need(NameStatus name) {
         return room.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }
@@ -134,9 +132,9 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /**
-     * Sets the names that are not refreshed periodically, but whose addresses belong in the cache file.
+     * Sets further names to store in the cache file. This class does not refresh these names.
      *
-     * @param names the current addresses by name; a name without addresses keeps those from the file
+     * @param names the current addresses by name; a name with an empty list keeps the addresses from the file
      */
     public void keep(Map<String, List<IpAddress>> names) {
         Map<String, List<IpAddress>> known = new HashMap<>(names);
@@ -161,13 +159,13 @@ public final class NameWatch implements AutoCloseable {
         return new NameStatus(host, stored.getOrDefault(host, List.of()), Optional.empty(), 0, Optional.empty());
     }
 
-    /** The status of a name after its first lookup; empty if the name is not watched. */
+    /** Returns a future for the result of a name's first lookup; empty if the name is not watched. */
     public Optional<CompletionStage<NameStatus>> firstLookup(String host) {
         return runner.locked(
                 () -> Optional.ofNullable(watched.get(host)).map(entry -> entry.first.minimalCompletionStage()));
     }
 
-    /** Looks a name up now, or joins a running lookup; empty if the name is not watched. */
+    /** Looks a name up now, unless a lookup is already running. Returns empty if the name is not watched. */
     public Optional<CompletionStage<NameStatus>> resolveNow(String host) {
         return runner.locked(() -> {
             if (runner.isClosed()) {
@@ -180,7 +178,6 @@ public final class NameWatch implements AutoCloseable {
         });
     }
 
-    /** The present status; empty if the name is not watched. */
     public Optional<NameStatus> status(String host) {
         return runner.locked(() -> Optional.ofNullable(watched.get(host)).map(entry -> entry.status));
     }
@@ -193,7 +190,7 @@ public final class NameWatch implements AutoCloseable {
         });
     }
 
-    /** Starts the lookups that are due. For tests without the thread. */
+    /** Starts the lookups that are due. Tests call this instead of starting the scheduler thread. */
     void runOnce() {
         runner.runOnce();
     }
@@ -312,10 +309,7 @@ public final class NameWatch implements AutoCloseable {
         };
     }
 
-    /**
-     * Saves the addresses in the background. Only one writer runs; it also saves the changes that arrive while it
-     * writes.
-     */
+    /** Writes the cache file in the background. A single writer runs, and repeats if more changes arrive. */
     private void save() {
         if (file.isEmpty()) {
             return;

@@ -10,9 +10,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The recent addresses of a name in one address family. Some DNS servers return only a subset in each answer. So an
- * address stays in use until it is missing from two consecutive answers, and is remembered after that. If an answer has
- * none of the addresses in use, it replaces all of them at once.
+ * The recent addresses of a name in one address family. Some DNS servers return only a subset in each answer, so an
+ * address stays in use until it is missing from two consecutive answers. It is then remembered as a former address. An
+ * answer that contains none of the addresses in use replaces all of them at once.
  *
  * @param missed for each address, the number of consecutive answers that lacked it
  * @param used the addresses in use, sorted
@@ -21,17 +21,16 @@ record NamedAddresses(SortedMap<IpAddress, Integer> missed, List<IpAddress> used
 
     static final NamedAddresses NONE = new NamedAddresses(new TreeMap<>(), List.of());
 
-    /** An address is forgotten when it has been missing from more than this many answers. */
+    /** An address is forgotten when it has been missing from more than this many consecutive DNS answers. */
     static final int MEMORY = 10;
 
     private static final int MOST_REMEMBERED = 4 * DnsCacheFile.MAX_ADDRESSES;
 
-    /** The state after one complete answer with these addresses. */
     static NamedAddresses of(Collection<IpAddress> addresses) {
         return NONE.after(addresses, true);
     }
 
-    /** @param isWhole whether the answer is known to be complete */
+    /** Returns the state after a DNS answer. {@code isWhole} is true if the answer is known to list all addresses. */
     NamedAddresses after(Collection<IpAddress> answer, boolean isWhole) {
         Set<IpAddress> named = new HashSet<>(answer);
         boolean isPart = !isWhole && used.stream().anyMatch(named::contains);
@@ -51,7 +50,7 @@ record NamedAddresses(SortedMap<IpAddress, Integer> missed, List<IpAddress> used
                         .toList());
     }
 
-    /** Addresses that are not in use, but may come back. */
+    /** Returns the addresses that recent DNS answers contained, but that are no longer in use. */
     List<IpAddress> former() {
         Set<IpAddress> present = new HashSet<>(used);
         return missed.keySet().stream()

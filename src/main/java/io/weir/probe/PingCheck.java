@@ -7,8 +7,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
 /**
- * {@code :type :ping}. The JDK sends an ICMP echo request if the process has CAP_NET_RAW, and otherwise connects to TCP
- * port 7.
+ * The check {@code :type :ping}. The JDK sends an ICMP echo request if the process has CAP_NET_RAW, and otherwise
+ * connects to TCP port 7.
  */
 record PingCheck() implements Check {
 

@@ -9,24 +9,24 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * {@code :type :postgres}, using protocol version 3.0. A server passes if it asks for a password or rejects the user.
- * It fails while it is starting, stopping or out of connections.
+ * The check {@code :type :postgres}, using protocol version 3.0. A server passes even if it asks for a password or
+ * rejects the user. A server fails while it is starting, stopping or out of connections.
  */
 record PostgresCheck() implements Check {
     private static final int VERSION = 3 << 16;
 
     /**
-     * SQLSTATEs about the check's user or database, not the server: not authorized (class 28), and a database that is missing, forbidden
-     * or closed.
+     * The SQLSTATE codes that concern the check's user or database, not the server's health: invalid authorization
+     * (class 28), and a database that is missing, forbidden or closed.
      */
     private static final Pattern DENIED = Pattern.compile("28...|3D000|42501|55000");
 
-    /** The type and length of a message. */
+    /** Matches the header of a PostgreSQL message: its type and length. */
     private static final Pattern HEADER = Pattern.compile("(?s)^([A-Za-z])\\x00\\x00(.)(.)");
 
     private static final String AUTHENTICATION_OK = "R\0\0\0\0";
 
-    /** The start of a DataRow with one column of one byte. */
+    /** The start of a DataRow message that has one column of one byte. */
     private static final String ROW = "D\0\1\0\0\0\1";
 
     @Override
@@ -61,8 +61,8 @@ record PostgresCheck() implements Check {
     }
 
     /**
-     * Returns the type and body of the next message of one of these types. Other messages are skipped, including
-     * warnings, which have the format of errors.
+     * Returns the type and body of the next message that has one of these types. Other messages are skipped, including
+     * warnings, even though they have the same format as errors.
      */
     private static String receive(SendExpect dialogue, String types) throws IOException {
         while (true) {
@@ -77,7 +77,7 @@ record PostgresCheck() implements Check {
         }
     }
 
-    /** A field of an ErrorResponse; empty if it is missing. */
+    /** Returns a field of an ErrorResponse message, or "" if the field is missing. */
     private static String field(String error, char code) {
         return Stream.of(error.substring(1).split("\0", -1))
                 .filter(field -> field.indexOf(code) == 0)

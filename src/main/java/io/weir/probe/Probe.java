@@ -24,18 +24,17 @@ import java.util.regex.Pattern;
  */
 public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
 
-    /** A Host header: the host, an IPv6 address in brackets, and perhaps a port. */
+    /** Splits a Host header into the host and an optional port. An IPv6 address is in brackets. */
     private static final Pattern HOST = Pattern.compile("\\[?(.*?)]?(:[0-9]+)?");
 
-    /** The check of a target that is configured by its address. */
     public Probe(Endpoint target, HealthCheck check) {
         this(target, Optional.empty(), check);
     }
 
     /**
-     * The check of one address of a configured target.
+     * Creates the check for one address of a configured target.
      *
-     * @param defaults the check of a target that has none of its own
+     * @param defaults the check's settings if the target has no health check of its own
      */
     public static Probe of(Target target, Endpoint address, HealthCheck defaults) {
         Optional<String> name =
@@ -44,15 +43,16 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a check that connects as the proxy's clients do: with its PROXY header, and to its VIP in direct server
-     * return. A check of a port that the proxy does not use connects directly, because it tests another service.
+     * Returns a check that connects like the proxy's clients: with a PROXY header if the proxy sends one, and to the
+     * VIP in direct server return. A check of a port that the proxy does not use connects directly, because it tests
+     * another service.
      */
     public Probe behind(Proxy proxy) {
         List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());
         return new Probe(target, name, check.withCodes(codes));
     }
 
-    /** How the check reaches its target. Derived from the proxy that {@link #behind} stored as a hidden field. */
+    /** Returns how the check connects. {@link #behind} attaches the proxy to the list of expected codes for this. */
     ClientPath way() {
         List<Proxy> behind = AnnotatedList.note(check.expectedCodes(), List.of());
         Optional<Proxy> proxy = behind.stream().findFirst();
@@ -99,8 +99,8 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * The value of the Host header. A configured one is sent as it is written. Otherwise it is the target's name or
-     * address, with the port if that is not the default of the scheme. A link-local address has no zone here (RFC 6874).
+     * Returns the value of the Host header. A configured value is sent unchanged. The default is the target's name or
+     * address, plus the port unless it is the scheme's default. A link-local address has no zone here (RFC 6874).
      */
     String hostHeader() {
         int usual = check.type() == Type.HTTPS ? 443 : 80;
@@ -109,7 +109,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
                         + (place().port() == usual ? "" : ":" + place().port()));
     }
 
-    /** The host that a TLS certificate must be for: a name or an address, without a port. */
+    /** Returns the name or address, without a port, that the server's TLS certificate must match. */
     String tlsPeer() {
         return check.host()
                 .map(Probe::withoutPort)

@@ -15,14 +15,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Kills the processes that check programs leave behind. Each program runs in its own session, and its children stay in
- * that session even if they create a process group, as timeout(1) does. Daemons leave the session, so they are found by
- * an inherited environment variable. They are spared if the program exited by itself, because sendmail and ssh start
- * daemons on purpose.
+ * Kills the processes that are left behind by the programs of command checks. Each program runs in its own session, and
+ * its children stay in that session even if they create a process group, as timeout(1) does. A daemon leaves the
+ * session, so daemons are found by an inherited environment variable. Daemons are killed only if the program did not
+ * exit by itself, because sendmail and ssh start daemons on purpose.
  */
 public final class ProcessReaper implements AutoCloseable {
 
-    /** Linux cannot signal a session, so /proc is scanned. Programs that end within this time share one scan. */
+    /** Programs that end within this time share one scan of /proc, which is needed as Linux cannot signal a session. */
     private static final Duration BATCH_TIME = Duration.ofMillis(200);
 
     /** The position of the session ID in /proc/PID/stat, counted from the first field after the name. */
@@ -33,7 +33,7 @@ public final class ProcessReaper implements AutoCloseable {
     private final Set<String> endedMarkers = new HashSet<>();
     private volatile boolean closed;
 
-    /** @param marker an environment entry ({@code NAME=value}) that is unique to this run */
+    /** @param marker an environment entry ({@code NAME=value}) that only this program and its children have */
     void started(long pid, String marker) {
         synchronized (this) {
             running.put(pid, marker);

@@ -17,7 +17,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Runs a program of {@code :commands}: without a shell, without input, and with none of this process's environment. */
+/** Runs a program from the setting {@code :commands}, with no shell, no input and no inherited environment. */
 public final class Program {
     private static final String PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
     private static final String RUN_VARIABLE = "WEIR_RUN";
@@ -28,7 +28,7 @@ public final class Program {
 
     /**
      * @param exitCode the exit code; empty if the program was killed at its timeout
-     * @param output the start of its first output line
+     * @param output the start of the program's first output line
      */
     public record Outcome(OptionalInt exitCode, String output) {
         public boolean isSuccess() {
@@ -51,7 +51,7 @@ public final class Program {
         return variables;
     }
 
-    /** @throws IOException if it cannot be started */
+    /** @throws IOException if the program cannot be started */
     public static Outcome run(
             List<String> words, Map<String, String> environment, Duration timeout, ProcessReaper reaper)
             throws IOException, InterruptedException {

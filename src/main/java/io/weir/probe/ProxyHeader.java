@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The PROXY protocol header of a health check. It carries the addresses of the check's own connection, which every
- * server accepts.
+ * The PROXY protocol header of a health check. The header contains the addresses of the check's own connection, because
+ * every server accepts that form.
  */
 final class ProxyHeader {
 

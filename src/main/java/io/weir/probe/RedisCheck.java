@@ -10,12 +10,13 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * {@code :type :redis}: PING, and then ROLE. A server that requires a password passes, unless its role must be checked.
+ * The check {@code :type :redis}, which sends PING, and then ROLE if a role is required. A server that asks for a
+ * password passes unless a role is required.
  */
 record RedisCheck() implements Check {
     /**
-     * Matches the first word of a line or array. The quantifiers are possessive, because backtracking in an unfinished
-     * line would take quadratic time.
+     * Captures the first word of a Redis reply, which is a line or an array. The quantifiers are possessive, because
+     * backtracking in an unfinished line would take quadratic time.
      */
     private static final Pattern ANSWER =
             Pattern.compile("^(?:\\*[0-9]+\\r\\n\\$[0-9]+\\r\\n)?([-+a-z]\\S*+)[^\\r\\n]*+\\r\\n");
@@ -23,7 +24,7 @@ record RedisCheck() implements Check {
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         Optional<CheckOptions.Role> wanted = probe.check().options().role();
-        // ROLE alone is not enough: Redis answers it even while it is loading its data or is a stale replica.
+        // Always send PING, because Redis answers ROLE even while it is loading its data or is a stale replica.
         SendExpect dialogue = connection.dialogue(probe).send("PING\r\n");
         String word = require(dialogue, "+PONG", "-NOAUTH", "-NOPERM");
         if (wanted.isEmpty()) {
@@ -33,7 +34,7 @@ record RedisCheck() implements Check {
         return connection.hasRole(role.equals("master"), wanted.get());
     }
 
-    /** Returns the first word of the next answer. */
+    /** Returns the first word of the next reply, and throws if that word is not one of the allowed ones. */
     private static String require(SendExpect dialogue, String... allowed) throws IOException {
         MatchResult answer = dialogue.expect(ANSWER);
         if (!List.of(allowed).contains(answer.group(1))) {

@@ -12,9 +12,9 @@ import java.util.random.RandomGenerator;
 /**
  * Computes when periodic tasks are due. A task is due at {@code start + phase + k × interval}, however long it runs, so
  * its times do not drift. The phases are spread evenly over the interval from a random start, so that neither tasks nor
- * cluster nodes run in lockstep. Jitter can shift each time by a random fraction of the interval. New tasks first run
- * at once, in order, so that a new target or name gets a result soon. A running task is not due, and missed runs are
- * skipped.
+ * cluster nodes run in lockstep. Jitter can shift each time by a random fraction of the interval. New tasks also run
+ * immediately, in the order given, so that a new target or name gets a result soon. A running task is never due, and
+ * missed runs are skipped.
  *
  * <p>Not thread-safe. Times are nanoseconds of a monotonic clock.
  */
@@ -23,7 +23,7 @@ final class Schedule<K> {
     /** The minimum time between the first runs of two tasks, so that at most 2,000 start per second. */
     private static final Duration MIN_SPACING = Duration.ofNanos(500_000);
 
-    /** Used for phases, because its multiples modulo 1 are spread evenly for any number of tasks. */
+    /** The step between the phases of tasks. Its multiples modulo 1 are spread evenly for any number of tasks. */
     private static final double GOLDEN_RATIO = 0.618_033_988_749_894_9;
 
     private final Map<K, Entry<K>> entries = new HashMap<>();
@@ -33,7 +33,7 @@ final class Schedule<K> {
     private double phase;
     private long nextFirstRun = Long.MIN_VALUE;
 
-    /** @param jitter the largest shift in both directions, as a part of the interval; 0 for none, always below 0.5 */
+    /** @param jitter the maximum random shift of a run, as a fraction of the interval; at least 0 and below 0.5 */
     Schedule(RandomGenerator random, double jitter) {
         this.random = random;
         this.jitter = jitter;
@@ -54,7 +54,7 @@ final class Schedule<K> {
         }
     }
 
-    /** Sets the tasks and their intervals. A task that keeps its interval keeps its times. */
+    /** Sets the tasks and their intervals. A task whose interval is unchanged keeps its schedule. */
     void setTasks(Map<K, Duration> wanted, long now) {
         entries.values().removeIf(entry -> {
             entry.dropped = !wanted.containsKey(entry.key);
@@ -103,7 +103,7 @@ final class Schedule<K> {
         return due;
     }
 
-    /** Advances a task to its next run time that lies in the future even if jitter moves it forward. */
+    /** Schedules a task's next run, skipping any run that jitter could move into the past. */
     private void advance(Entry<K> entry, long now) {
         double most = jitter * entry.interval;
         long missed = Math.max(0, Math.floorDiv(now + (long) most - entry.regular, entry.interval) + 1);
@@ -112,9 +112,9 @@ final class Schedule<K> {
     }
 
     /**
-     * Marks a task as running before it is due.
+     * Marks a task as running, for a run outside its schedule.
      *
-     * @return false if it is already running, or is not in the schedule
+     * @return false if the task is already running, or is unknown
      */
     boolean begin(K key) {
         Entry<K> entry = entries.get(key);
@@ -132,7 +132,6 @@ final class Schedule<K> {
         }
     }
 
-    /** When the next task is due. */
     OptionalLong next() {
         return queue.isEmpty() ? OptionalLong.empty() : OptionalLong.of(queue.peek().due);
     }

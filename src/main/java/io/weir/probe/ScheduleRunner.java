@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Runs a schedule on a thread that starts each task when it is due. The object that uses the runner also guards its own
- * state with the runner's lock. Tests skip {@link #start}, and call {@link #runOnce} after advancing the clock.
+ * Runs a thread that starts each task of a {@link Schedule} when it is due. The runner's owner guards its own state
+ * with the runner's lock too. Tests skip {@link #start}, and call {@link #runOnce} after advancing the clock.
  */
 final class ScheduleRunner<K> implements AutoCloseable {
 
@@ -63,7 +63,7 @@ final class ScheduleRunner<K> implements AutoCloseable {
         });
     }
 
-    /** Starts a task now, unless it is running. */
+    /** Starts a task now, unless the task is already running. */
     void beginNow(K key) {
         locked(() -> {
             if (!closed && schedule.begin(key)) {
@@ -98,11 +98,7 @@ final class ScheduleRunner<K> implements AutoCloseable {
         }
     }
 
-    /**
-     * Starts the tasks that are due.
-     *
-     * @return when the next one is due
-     */
+    /** Starts the tasks that are due, and returns the time at which the next task is due. */
     OptionalLong runOnce() {
         return locked(() -> {
             if (!closed) {
@@ -112,7 +108,6 @@ final class ScheduleRunner<K> implements AutoCloseable {
         });
     }
 
-    /** Starts no more tasks. */
     @Override
     public void close() {
         locked(() -> {

@@ -28,11 +28,10 @@ final class SendExpect {
     }
 
     interface Receiver {
-        /** @return how many bytes it has read; -1 at the end */
+        /** @return the number of bytes read, or -1 at the end of the stream */
         int receive(byte[] buffer) throws IOException;
     }
 
-    /** The target sent an unexpected response. */
     static final class UnexpectedException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -98,8 +97,8 @@ final class SendExpect {
     }
 
     /**
-     * Searches for the pattern, but stops at the check's deadline: a configured pattern can be very slow or overflow
-     * the stack.
+     * Searches the received bytes for the pattern. Aborts at the check's deadline or on a stack overflow, because a
+     * configured pattern can be arbitrarily expensive.
      */
     private Optional<MatchResult> find(Pattern pattern) throws UnexpectedException {
         try {
@@ -141,7 +140,6 @@ final class SendExpect {
         return line.length() > QUOTED ? line.substring(0, QUOTED) + "…" : line;
     }
 
-    /** Encodes a number in the given number of bytes, most significant first. */
     static String bigEndian(int number, int bytes) {
         return new StringBuilder(littleEndian(number, bytes)).reverse().toString();
     }

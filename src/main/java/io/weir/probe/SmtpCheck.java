@@ -5,7 +5,7 @@ import io.weir.probe.SendExpect.UnexpectedException;
 import java.io.IOException;
 import java.util.regex.Pattern;
 
-/** {@code :type :smtp} (RFC 5321): the greeting, EHLO and QUIT. */
+/** The check {@code :type :smtp} (RFC 5321), which reads the greeting, and then sends EHLO and QUIT. */
 record SmtpCheck() implements Check {
     private static final Pattern LAST_LINE = Pattern.compile("(?m)^[0-9]{3}( [^\\r\\n]*)?\\r?\\n");
 
@@ -16,9 +16,10 @@ record SmtpCheck() implements Check {
         require("250", dialogue.send("EHLO " + probe.check().host().orElse("localhost") + "\r\n"));
         CheckResult result = connection.passed("SMTP 250");
         try {
-            dialogue.send("QUIT\r\n").expect(LAST_LINE); // wait for the reply, or the server logs the early disconnect
+            // Wait for the reply to QUIT. Otherwise the server logs an early disconnect.
+            dialogue.send("QUIT\r\n").expect(LAST_LINE);
         } catch (IOException closed) {
-            // the check has already passed
+            // Ignore the error, because the check has already passed.
         }
         return result;
     }

@@ -6,10 +6,10 @@ import java.io.IOException;
 import java.net.Socket;
 import java.util.List;
 
-/** {@code :type :tcp} and {@code :tls}: connects, and runs the configured steps. */
+/** The checks {@code :type :tcp} and {@code :tls}, which connect and run any configured send and expect steps. */
 record StreamCheck() implements Check {
 
-    /** How long a check that has sent a PROXY header waits for the greeting of MySQL. */
+    /** How long to wait for a MySQL greeting after the PROXY header, in case the target is a MySQL server. */
     private static final int GREETING_TIMEOUT_MS = 100;
 
     @Override
@@ -24,8 +24,8 @@ record StreamCheck() implements Check {
     }
 
     /**
-     * Checks only that the target accepts connections. Sending a PROXY header completes the TCP handshake, so the check
-     * then also attempts a MySQL login; otherwise a MySQL server would block this host.
+     * Checks only that the target accepts connections. Sending a PROXY header requires a complete TCP handshake, and a
+     * MySQL server blocks a host that often connects without logging in. So in that case the check also tries a login.
      */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.way().header().isEmpty()) {
@@ -39,7 +39,7 @@ record StreamCheck() implements Check {
             MysqlCheck.logIn(
                     connection.dialogue(socket.getInputStream(), socket.getOutputStream()), MysqlCheck.DEFAULT_USER);
         } catch (IOException otherProtocol) {
-            // the check needs only the connection
+            // The target is probably not MySQL. The check has passed, because it needs only the connection.
         }
         return result;
     }

@@ -25,7 +25,7 @@ final class Tls {
     private final Supplier<SSLContext> verifying;
     private @Nullable SSLContext trusting;
 
-    /** @param verifying the trusted authorities for verified certificates */
+    /** @param verifying supplies the TLS context for checks that verify certificates */
     Tls(Supplier<SSLContext> verifying) {
         this.verifying = verifying;
     }
@@ -41,7 +41,7 @@ final class Tls {
         });
     }
 
-    /** The context for a check, created on first use. */
+    /** Returns the TLS context for checks that do or do not verify certificates. It is created on first use. */
     synchronized SSLContext context(boolean verify) {
         if (verify) {
             return verifying.get();
@@ -58,8 +58,8 @@ final class Tls {
     }
 
     /**
-     * Makes the TLS handshake on an open connection. The server name indication is only sent if the check has a host
-     * name, because RFC 6066 does not allow addresses there. A verified certificate must match the name or the address.
+     * Performs the TLS handshake on an open connection. SNI is sent only if the check has a host name, because RFC 6066
+     * does not allow addresses. If certificates are verified, the certificate must match the name or the address.
      */
     SSLSocket over(Socket socket, Probe probe, CheckConnection connection) throws IOException {
         connection.enter(CheckConnection.Phase.TLS_HANDSHAKE);

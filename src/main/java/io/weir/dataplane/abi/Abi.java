@@ -3,8 +3,8 @@ package io.weir.dataplane.abi;
 import io.weir.linux.bpf.Btf;
 
 /**
- * The Java side of {@code bpf/abi/abi.h}. Each struct that Java reads or writes has a class with the fields that it uses, grouped by
- * subject. Offsets and sizes come from {@link #TYPES}; {@code bpf/abi/abi.h} explains the fields.
+ * The Java side of {@code bpf/abi/abi.h}, which explains the fields. This package has a class for each struct that Java
+ * reads or writes. The offsets and sizes of the fields come from {@link #TYPES}.
  */
 public final class Abi {
 

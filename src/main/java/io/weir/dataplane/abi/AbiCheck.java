@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Describes each struct, enum and map that the data path and this process share, to compare objects and to compute the ABI's
- * hash.
+ * Describes as text each struct, enum and map that Java shares with the BPF programs. The descriptions are used to
+ * check that a BPF object matches this build, and to compute the ABI's hash.
  */
 public final class AbiCheck {
 
@@ -28,10 +28,10 @@ public final class AbiCheck {
     private AbiCheck() {}
 
     /**
-     * Compares an object with the layouts of this process. An object has only the structs and enums that it uses, but all of its
-     * maps.
+     * Compares the BTF of a BPF object with this build. The BTF contains all of the object's maps, but only the structs
+     * and enums that the object uses.
      *
-     * @return the structs, enums and maps that differ or are unknown here
+     * @return the structs, enums and maps that differ or that this build does not know
      */
     static List<String> differences(Btf types) {
         return describe(types).entrySet().stream()
@@ -40,7 +40,7 @@ public final class AbiCheck {
                 .toList();
     }
 
-    /** @throws DataplaneException if the object is of another ABI */
+    /** @throws DataplaneException if the BPF object was compiled for a different ABI */
     public static void require(String object, Btf types) {
         List<String> differences = differences(types);
         if (!differences.isEmpty()) {
@@ -51,12 +51,12 @@ public final class AbiCheck {
         }
     }
 
-    /** Returns twelve hexadecimal digits that change with any layout, enum or map. The pin directory has this name. */
+    /** Returns a hash of all structs, enums and maps, as 12 hex digits. It names the directory of pinned maps. */
     public static String hash() {
         return HASH;
     }
 
-    /** The hash depends on this text. If the text changes, a new version does not find the maps of the previous one. */
+    /** Keep this text stable: its hash names the directory in which a new version looks for the pinned maps. */
     private static Map<String, String> describe(Btf types) {
         Map<String, String> descriptions = new LinkedHashMap<>();
         for (String name : NAMES) {

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.abi;
 
-/**
- * The structs of {@code bpf/abi/diagnosis.h}. If a struct contains a {@code struct flow_ends}, that is its first field.
- */
+/** The structs of {@code bpf/abi/diagnosis.h}. An embedded {@code struct flow_ends} is always the first field. */
 public final class DiagnosisAbi {
 
     public static final int NO_PROXY = -1;
@@ -37,7 +35,6 @@ public final class DiagnosisAbi {
         private FlowEnds() {}
     }
 
-    /** The key of the counters of failed connections. */
     public static final class FailureKey {
         public static final Layout LAYOUT = Layout.of("failure_key");
         public static final Field PROXY = LAYOUT.field("proxy");
@@ -47,7 +44,6 @@ public final class DiagnosisAbi {
         private FailureKey() {}
     }
 
-    /** A failed connection. */
     public static final class Failure {
         public static final Layout LAYOUT = Layout.of("failure");
         public static final Field TIME = LAYOUT.field("time");
@@ -57,7 +53,6 @@ public final class DiagnosisAbi {
         private Failure() {}
     }
 
-    /** Selects the packets to trace. */
     public static final class TraceFilter {
         public static final Layout LAYOUT = Layout.of("trace_filter");
         public static final Field CLIENT = LAYOUT.field("client");
@@ -71,7 +66,7 @@ public final class DiagnosisAbi {
         private TraceFilter() {}
     }
 
-    /** A frame before and after the data path. */
+    /** A traced frame, captured both before and after the data path processed it. */
     public static final class Trace {
         public static final Layout LAYOUT = Layout.of("trace");
         public static final Field TIME = LAYOUT.field("time");

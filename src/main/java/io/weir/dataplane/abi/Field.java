@@ -50,7 +50,8 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     /**
-     * Reads from a byte array. Without the C2 compiler, that is several times faster than reading a memory segment.
+     * Reads this field from a byte array. Weir runs without the C2 compiler, so reading an array is several times
+     * faster than reading a memory segment.
      *
      * @param struct the offset of the struct in the array
      */
@@ -64,7 +65,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         return value;
     }
 
-    /** Writes to a byte array, which without the C2 compiler is faster than writing to a memory segment. */
+    /** Writes this field to a byte array. Without the C2 compiler, arrays are faster than memory segments. */
     public void set(byte[] struct, long value) {
         set(struct, 0, value);
     }
@@ -94,14 +95,13 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     /**
-     * Swaps the bytes here instead of using a big-endian layout, because the JIT inlines an access only if its layout
-     * is a constant.
+     * Swaps the bytes of a big-endian field. Choosing a big-endian ValueLayout at run time would be slower, because the
+     * JIT inlines an access only if its layout is a constant.
      */
     private long ordered(long value) {
         return bigEndian && LITTLE_ENDIAN ? Long.reverseBytes(value) >>> (Long.SIZE - Byte.SIZE * width) : value;
     }
 
-    /** The memory of one element. */
     public MemorySegment slice(MemorySegment struct, int index) {
         return struct.asSlice(place(index), width);
     }

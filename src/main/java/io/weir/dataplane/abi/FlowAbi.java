@@ -30,7 +30,7 @@ public final class FlowAbi {
 
     private FlowAbi() {}
 
-    /** The record of a flow. IPv6 addresses are stored in the following record slot. */
+    /** A record in the flow table. A flow with IPv6 addresses stores them in the next slot of the bucket. */
     public static final class Flow {
         public static final Layout LAYOUT = Layout.of("flow");
         public static final Field CLIENT = LAYOUT.field("client");
@@ -71,7 +71,6 @@ public final class FlowAbi {
         private FlowAddresses() {}
     }
 
-    /** A bucket of the flow table. */
     public static final class FlowBucket {
         public static final Layout LAYOUT = Layout.of("flow_bucket");
         public static final Field OVERFLOWED = LAYOUT.field("overflowed");

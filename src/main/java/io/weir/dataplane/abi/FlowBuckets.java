@@ -4,10 +4,11 @@ import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 
 /**
- * Computes the home bucket of a client's flows, like {@code flow_home} in {@code bpf/flow/table.h}.
+ * Computes the first bucket in which a client's flows are looked up, like {@code flow_home} in {@code
+ * bpf/flow/table.h}.
  *
- * @param buckets the number of buckets in the table
- * @param key the table's secret hash key
+ * @param buckets the number of buckets in the flow table
+ * @param key the flow table's secret hash key
  */
 public record FlowBuckets(int buckets, long key) {
 
@@ -33,7 +34,7 @@ public record FlowBuckets(int buckets, long key) {
         return mixed ^ mixed >>> 32;
     }
 
-    /** Four bytes of an address as the data path reads them from memory. */
+    /** Returns the low 32 bits of an address as the data path reads them: byte-swapped on a little-endian host. */
     private static long word(long address) {
         return Integer.toUnsignedLong(Integer.reverseBytes((int) address));
     }

@@ -1,6 +1,6 @@
 package io.weir.dataplane.abi;
 
-/** The structs for the node's commands to the data path ("orders" in C), and for shadows of peers' flows. */
+/** The structs for commands to the data path ("orders" in C), and for flows replicated from peers ("shadows"). */
 public final class FlowCommandAbi {
 
     public static final int SHADOW_OWNERS = ShadowState.OWNED.count();
@@ -23,7 +23,7 @@ public final class FlowCommandAbi {
 
     private FlowCommandAbi() {}
 
-    /** The peer that an owner number stands for. */
+    /** Identifies a peer whose flows are replicated to this node. Flow records refer to it by number. */
     public static final class ShadowOwner {
         public static final Layout LAYOUT = Layout.of("shadow_owner");
         public static final Field TABLE = LAYOUT.field("table");
@@ -32,7 +32,7 @@ public final class FlowCommandAbi {
         private ShadowOwner() {}
     }
 
-    /** The number of shadows, in total and by owner. */
+    /** The number of flows replicated from peers (shadows), in total and for each peer. */
     public static final class ShadowState {
         public static final Layout LAYOUT = Layout.of("shadow_state");
         public static final Field ALL = LAYOUT.field("all");

@@ -23,12 +23,12 @@ public enum FlowState {
         return number < ALL.length ? ALL[number] : NONE;
     }
 
-    /** Whether a flow in this state is this node's own, and has not ended. */
+    /** Whether a flow in this state is fully set up, has not ended, and is not a replica of a peer's flow. */
     public boolean isConfirmed() {
         return this == ESTABLISHED || this == CLOSING || this == SILENT;
     }
 
-    /** Whether this is a half-open flow or a guest. Only those may be evicted. */
+    /** Whether the flow may be evicted: it is half open, or was established while the table was full (GUEST). */
     public boolean isHalfOpen() {
         return switch (this) {
             case SYN_SENT, SYN_RECEIVED, PICKED_UP, UDP_NEW, UDP_ANSWERED, PICKED_UP_FIN, GUEST, GUEST_CLOSING -> true;

@@ -3,9 +3,9 @@ package io.weir.dataplane.abi;
 import java.time.Duration;
 
 /**
- * The kernel's clock for BPF programs. The kernel does not expose its tick rate, but the rate follows from one reading
- * of both jiffies and the monotonic clock: jiffies64 starts at {@code (u32) (-300 * HZ)} when the monotonic clock is
- * zero (INITIAL_JIFFIES in linux/jiffies.h).
+ * The tick rate of jiffies, the clock of the BPF programs. The kernel does not expose the rate, but it can be computed
+ * from one reading of both jiffies and the monotonic clock, because jiffies64 is {@code (u32) (-300 * HZ)} when the
+ * monotonic clock is zero (INITIAL_JIFFIES in linux/jiffies.h).
  *
  * @param hz the number of jiffies per second
  */
@@ -20,7 +20,7 @@ public record Jiffies(int hz) {
     private static final long WORD = 0xffffffffL;
 
     /**
-     * Derives the tick rate from simultaneous readings of both clocks.
+     * Derives the tick rate from simultaneous readings of jiffies and the monotonic clock.
      *
      * @param jiffies the low 32 bits of jiffies
      * @param nanos the monotonic clock
@@ -54,12 +54,11 @@ public record Jiffies(int hz) {
         return jiffies + nanos / NANOS * hz + nanos % NANOS * hz / NANOS & WORD;
     }
 
-    /** Returns {@code now - then}, or 0 if that is negative: a record may be written after the clock was read. */
+    /** Returns {@code now - then}, but at least 0, because a packet may update a record after {@code now} was read. */
     public static int elapsed(long then, long now) {
         return Math.max(0, (int) (now - then));
     }
 
-    /** Returns {@link #elapsed} as a duration. */
     public Duration since(long then, long now) {
         return duration(elapsed(then, now));
     }

@@ -7,12 +7,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * The compiled layout of a C struct in {@code bpf/abi/abi.h}.
- *
- * @param name the struct's name in C
- * @param size the struct's size in bytes
- */
+/** The compiled layout of a C struct in {@code bpf/abi/abi.h}. The size is in bytes. */
 public record Layout(String name, int size, List<Field> fields) {
 
     public Layout {
@@ -45,12 +40,11 @@ public record Layout(String name, int size, List<Field> fields) {
                 "the BPF objects come from another build: they have no " + what + "; rebuild them", 0);
     }
 
-    /** Zeroed memory for one struct. */
     public MemorySegment allocate(Arena arena) {
         return arena.allocate(size, 8);
     }
 
-    /** Zeroed heap memory for one struct. */
+    /** Allocates zeroed memory for one struct on the Java heap. */
     public MemorySegment allocate() {
         return MemorySegment.ofArray(new long[Math.ceilDiv(size, Long.BYTES)]).asSlice(0, size);
     }

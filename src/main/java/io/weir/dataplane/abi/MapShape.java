@@ -76,7 +76,7 @@ public final class MapShape {
     public static final String TARGET_OPTIONS = "target_options";
     public static final String HELLO_SCRATCH = "hello_scratch";
 
-    /** The maps of bpf/abi/hello_maps.h, which only a data path with SNI routes has. */
+    /** The maps that exist only if SNI routes are used. They are declared in bpf/abi/hello_maps.h. */
     static final List<String> OF_HELLOS = List.of(HELLO_SETS, HELLOS, ROUTE_MARKS, TARGET_OPTIONS, HELLO_SCRATCH);
 
     /** The maps that every data path has, in the order of their declarations. */

@@ -44,7 +44,7 @@ public final class NodeAbi {
         return mac | (long) interfaceIndex << 48;
     }
 
-    /** The slot of an interface in {@code settings.local_macs}. */
+    /** Returns the index of an interface's element in the array {@code settings.local_macs}. */
     public static int localMacSlot(int interfaceIndex) {
         return interfaceIndex % Settings.LOCAL_MACS.count();
     }
@@ -58,7 +58,7 @@ public final class NodeAbi {
         private Link() {}
     }
 
-    /** An interface that is attached only for the connections of former listeners. */
+    /** An interface that has lost its listeners, and stays attached only for their remaining connections. */
     public static final class RetiringLink {
         public static final Layout LAYOUT = Layout.of("retiring_link");
         public static final Field INTERFACE = LAYOUT.field("interface");
@@ -67,7 +67,6 @@ public final class NodeAbi {
         private RetiringLink() {}
     }
 
-    /** An address of this host. */
     public static final class OwnAddress {
         public static final Layout LAYOUT = Layout.of("own_address");
         public static final Field ADDRESS = LAYOUT.field("address");
@@ -83,7 +82,7 @@ public final class NodeAbi {
         }
     }
 
-    /** The MAC address of another server of a VIP with direct server return. */
+    /** The MAC address of a remote server that shares a VIP with a server on this host, in direct server return. */
     public static final class ServerMac {
         public static final Layout LAYOUT = Layout.of("server_mac");
         public static final Field VIP = LAYOUT.field("vip");
@@ -103,7 +102,6 @@ public final class NodeAbi {
         private WaitingLine() {}
     }
 
-    /** The settings of the data path. */
     public static final class Settings {
         public static final Layout LAYOUT = Layout.of("settings");
         public static final Field GENERATION = LAYOUT.field("generation");
@@ -144,7 +142,7 @@ public final class NodeAbi {
         private Settings() {}
     }
 
-    /** A flow that began or ended. */
+    /** An event that the data path reports about a flow, such as its start or its end. */
     public static final class Event {
         public static final Layout LAYOUT = Layout.of("event");
         public static final Field TIME = LAYOUT.field("time");
@@ -173,7 +171,7 @@ public final class NodeAbi {
         private Event() {}
     }
 
-    /** The state of expiry. */
+    /** The state and counters of the BPF timer that removes expired flows. */
     public static final class Expiry {
         public static final Layout LAYOUT = Layout.of("expiry");
         public static final Field FLOWS = LAYOUT.field("flows");

@@ -17,17 +17,16 @@ public record ObjectFiles(Map<String, byte[]> elf) {
 
     public static final List<String> NAMES = List.of("weir_xdp", "weir_tc", "weir_expire", "weir_order", "weir_hello");
 
-    /** The class path folder with the objects of this build. */
+    /** The class path folder that contains this build's BPF objects. */
     public static final String SHIPPED = "/bpf";
 
-    /** The objects on the class path. */
+    /** Reads this build's BPF objects from the class path. */
     public static ObjectFiles shipped() {
         Map<String, byte[]> elf = new LinkedHashMap<>();
         NAMES.forEach(name -> elf.put(name, read(SHIPPED, name)));
         return new ObjectFiles(elf);
     }
 
-    /** Reads one object from a class path folder. */
     public static byte[] read(String folder, String name) {
         String resource = folder + "/" + name + ".bpf.o";
         try (InputStream stream = ObjectFiles.class.getResourceAsStream(resource)) {

@@ -37,7 +37,7 @@ public final class PoolAbi {
         private ProxyOptions() {}
     }
 
-    /** A client in the persistence table. */
+    /** A key in the persistence table: the client's address prefix. */
     public static final class PersistenceKey {
         public static final Layout LAYOUT = Layout.of("persistence_key");
         public static final Field CLIENT = LAYOUT.field("client");
@@ -48,7 +48,7 @@ public final class PoolAbi {
         private PersistenceKey() {}
     }
 
-    /** The server that a client in the persistence table is bound to. */
+    /** A value in the persistence table: the server to which a client's connections are sent. */
     public static final class Persistence {
         public static final Layout LAYOUT = Layout.of("persistence");
         public static final Field ADDRESS = LAYOUT.field("address");

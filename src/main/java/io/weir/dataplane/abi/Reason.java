@@ -2,7 +2,7 @@ package io.weir.dataplane.abi;
 
 import java.util.Locale;
 
-/** Why a packet was not simply forwarded. Mirrors {@code bpf/abi/reason.h}, which {@code ReasonsTest} enforces. */
+/** Why a packet needed special handling. {@code ReasonsTest} checks that this matches {@code bpf/abi/reason.h}. */
 public enum Reason {
     NONE(Verdict.FORWARDED),
     NOT_IP(Verdict.PASSED),
@@ -76,10 +76,10 @@ public enum Reason {
         PASSED,
         PASSED_REWRITTEN,
         DROPPED,
-        /** Consumed by delayed binding, which answers the client until a target is chosen. */
+        /** Consumed by the data path, which answers the client itself until the TLS server name selects a target. */
         TAKEN;
 
-        /** The name in metrics and status. */
+        /** Returns the verdict's name as shown in metrics and {@code weir status}. */
         public String text() {
             return name().toLowerCase(Locale.ROOT);
         }
@@ -95,7 +95,7 @@ public enum Reason {
         return verdict;
     }
 
-    /** The name in metrics and status. */
+    /** Returns the reason's name as shown in metrics and {@code weir status}. */
     public String text() {
         return name().toLowerCase(Locale.ROOT);
     }

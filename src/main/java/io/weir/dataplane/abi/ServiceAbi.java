@@ -1,6 +1,6 @@
 package io.weir.dataplane.abi;
 
-/** The structs of {@code bpf/abi/abi.h} that select the group for a new connection. */
+/** The structs of {@code bpf/abi/abi.h} that select the group of targets for a new connection. */
 public final class ServiceAbi {
 
     public static final int SERVICE_ROUTES = 1;
@@ -28,7 +28,6 @@ public final class ServiceAbi {
 
     private ServiceAbi() {}
 
-    /** The key of a listener. */
     public static final class ServiceKey {
         public static final Layout LAYOUT = Layout.of("service_key");
         public static final Field ADDRESS = LAYOUT.field("address");
@@ -66,7 +65,7 @@ public final class ServiceAbi {
         private Service() {}
     }
 
-    /** A source prefix of a proxy. */
+    /** The key of a source route: a proxy and a client address prefix. */
     public static final class RouteKey {
         public static final Layout LAYOUT = Layout.of("route_key");
         public static final Field PREFIX_LENGTH = LAYOUT.field("prefix_length");
@@ -76,7 +75,7 @@ public final class ServiceAbi {
         private RouteKey() {}
     }
 
-    /** The group for a source prefix. */
+    /** The value of a route: the group of targets that the route's clients are sent to. */
     public static final class Route {
         public static final Layout LAYOUT = Layout.of("route");
         public static final Field GROUP = LAYOUT.field("group");
@@ -94,7 +93,7 @@ public final class ServiceAbi {
         private Group() {}
     }
 
-    /** A server name of a proxy. Its value is a {@link Route}. */
+    /** The key of an SNI route: a proxy and a TLS server name. The value is a {@link Route}. */
     public static final class SniKey {
         public static final Layout LAYOUT = Layout.of("sni_key");
         public static final Field PROXY = LAYOUT.field("proxy");
@@ -103,7 +102,7 @@ public final class ServiceAbi {
         private SniKey() {}
     }
 
-    /** The number of TLS hellos of a proxy, by outcome. */
+    /** Counts the TLS ClientHello messages that a proxy received, by outcome. */
     public static final class HelloCounts {
         public static final Layout LAYOUT = Layout.of("hello_counts");
         public static final Field OUTCOMES = LAYOUT.field("outcomes");

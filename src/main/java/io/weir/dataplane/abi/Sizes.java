@@ -7,19 +7,18 @@ import java.util.Optional;
 
 /**
  * The sizes of the maps that depend on {@code :max-connections}. A flow record takes 64 bytes, or 128 for IPv6. The
- * flow table is larger than the connection limit. IPv4 connections fill at most a third of it, so that almost every
- * flow is in its home bucket, and IPv6 connections at most two thirds. The rest is for half-open flows.
+ * flow table is larger than the connection limit: IPv4 connections fill at most a third of it, so that almost every
+ * flow is in the first bucket searched, and IPv6 connections at most two thirds. The rest is for half-open flows.
  *
- * @param maxConnections this node's connection limit
- * @param totals whether there is room to count the packets and bytes of every flow. Otherwise, if statistics are
- *     enabled later, only 65,536 flows get counters and the others are counted as {@code no_memory}
- * @param shadows the maximum number of replicated flows of peers
+ * @param totals whether to allocate packet and byte counters for every flow. If false and statistics are enabled later,
+ *     only 65,536 flows get counters, and the other flows are counted as {@code no_memory}
+ * @param shadows the maximum number of flows replicated from peers
  */
 public record Sizes(int maxConnections, boolean totals, int shadows) {
 
     private static final int WAYS = FlowAbi.FlowBucket.FLOWS.count();
 
-    /** The number of buckets that a flow can be stored in: {@code BUCKETS_TRIED} in {@code bpf/flow/table.h}. */
+    /** The number of buckets that are searched for one flow: {@code BUCKETS_TRIED} in {@code bpf/flow/table.h}. */
     public static final int NEIGHBOURS = 16;
 
     private static final int MIN_BUCKETS = 256;
@@ -37,12 +36,10 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
         }
     }
 
-    /** Sizes without flow totals and shadows. */
     public Sizes(int maxConnections) {
         this(maxConnections, false);
     }
 
-    /** Sizes without shadows. */
     public Sizes(int maxConnections, boolean totals) {
         this(maxConnections, totals, 0);
     }
@@ -54,7 +51,6 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
                 settings.maxConnections(), settings.keepsStatistics(), shadows ? settings.maxConnections() : 0);
     }
 
-    /** The number of buckets in the flow table. */
     public int buckets() {
         long places = 28L * maxConnections / 10 + 14L * shadows / 10;
         long groups = Math.ceilDiv(places, (long) WAYS * NEIGHBOURS);
@@ -62,14 +58,14 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /**
-     * The number of sets in the source port index. It depends only on the number of buckets, because the index is
-     * replaced together with the flow table. The minimum holds the TIME-WAIT ports of one busy target.
+     * Returns the number of hash sets in the index of source ports. It depends only on the flow table's size, because
+     * both maps are replaced together. The minimum is enough for the TIME-WAIT ports of one busy target.
      */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** The number of confirmed flows above which only proven ones are added: three quarters of the connections. */
+    /** Returns 3/4 of the connection limit. Above it, flows that could be forged (UDP, DSR) are not confirmed. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

@@ -16,10 +16,7 @@ import java.util.function.Predicate;
  */
 public final class StoredFlow {
 
-    /**
-     * The number of low bits of a place number that hold the way (the index in the bucket), see {@code
-     * bpf/flow/table.h}.
-     */
+    /** The low bits of {@link #place} that hold a record's index in its bucket. See {@code bpf/flow/table.h}. */
     static final int WAY_BITS = 5;
 
     private static final int BOTH_FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
@@ -28,19 +25,19 @@ public final class StoredFlow {
 
     private final byte[] bucket = new byte[WAYS.size()];
 
-    /** Where the record starts in the bucket. */
+    /** The byte offset of the current record in the bucket. */
     private int start;
 
     private int bucketIndex;
 
-    /** Copies a bucket. {@link #next} then goes to its first record. */
+    /** Copies a bucket into this cursor. Call {@link #next} to move to the first record. */
     public void load(int bucketIndex, MemorySegment bucket) {
         MemorySegment.copy(bucket, ValueLayout.JAVA_BYTE, WAYS.offset(), this.bucket, 0, this.bucket.length);
         this.bucketIndex = bucketIndex;
         start = -WAYS.width();
     }
 
-    /** Goes to the bucket's next record, and returns whether there is one. */
+    /** Moves to the next record of the bucket. Returns false if there is none. */
     public boolean next() {
         int state = FlowAbi.Flow.STATE.offset();
         for (int at = start + WAYS.width(); at < bucket.length; at += WAYS.width()) {
@@ -90,8 +87,8 @@ public final class StoredFlow {
     }
 
     /**
-     * Reads the target, whose address family depends on the tunnel. Pass 0 for a record with an earlier layout, which
-     * has no tunnel field.
+     * Returns the target's address and port. The address family comes from the tunnel, if there is one. Pass 0 for a
+     * record of an earlier version, which has no tunnel field.
      */
     public Flow.Peer target(int tunnel) {
         IpAddress.Family family = tunnel == 0 ? family() : Tunnel.family(tunnel);
@@ -103,14 +100,13 @@ public final class StoredFlow {
         if (family == IpAddress.Family.V4) {
             return new IpAddress(IpAddress.Family.V4, 0, get(word));
         }
-        int line = start | WAYS.width(); // the second slot of the pair
+        int line = start | WAYS.width(); // IPv6 addresses are in the slot after the record
         return new IpAddress(
                 IpAddress.Family.V6,
                 whole.get(bucket, line, 0) << 32 | whole.get(bucket, line, 1),
                 whole.get(bucket, line, 2) << 32 | whole.get(bucket, line, 3));
     }
 
-    /** The IP protocol number. */
     public int protocol() {
         return getInt(FlowAbi.Flow.PROTOCOL);
     }
@@ -128,7 +124,7 @@ public final class StoredFlow {
                 && (flags & BOTH_FINS) != BOTH_FINS;
     }
 
-    /** The number of the peer that carries the flow, if it is a shadow. */
+    /** For a flow replicated from a peer, returns the number that identifies the peer. */
     public int owner() {
         return getInt(FlowAbi.Flow.OWNER);
     }
@@ -158,12 +154,12 @@ public final class StoredFlow {
         return new TranslatedSource(new Flow.Peer(address, port), (mode & FlowAbi.MODE_HOST_SOURCE) != 0);
     }
 
-    /** Returns the flow's {@link Tunnel}, which shares its bytes with {@code client_hop}. */
+    /** Returns the flow's encoded {@link Tunnel}, or 0. The tunnel is in a union with {@code client_hop}. */
     public int tunnel() {
         return (get(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) == 0 ? 0 : getInt(FlowAbi.Flow.CLIENT_HOP);
     }
 
-    /** Without scales there is no splice, whatever the offset is. */
+    /** Returns the TCP sequence translation of an SNI-routed flow. For all other flows, {@code scales} is 0. */
     public static Optional<Flow.Splice> splice(int offset, int scales) {
         return scales == 0 ? Optional.empty() : Optional.of(new Flow.Splice(offset, scales));
     }
@@ -176,7 +172,7 @@ public final class StoredFlow {
         return (int) get(field);
     }
 
-    /** The record's position in the table, which is the key of its totals and its route mark. */
+    /** Returns the record's index in the whole table, which is its key in the maps totals and route_marks. */
     public int place() {
         return bucketIndex << WAY_BITS | start / WAYS.width();
     }

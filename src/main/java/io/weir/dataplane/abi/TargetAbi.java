@@ -48,7 +48,7 @@ public final class TargetAbi {
         private TargetCounters() {}
     }
 
-    /** A proxy and a target. */
+    /** The key of {@link ConnectionCounts}: a proxy number and a target index. */
     public static final class ConnectionKey {
         public static final Layout LAYOUT = Layout.of("connection_key");
         public static final Field PROXY = LAYOUT.field("proxy");
@@ -57,7 +57,7 @@ public final class TargetAbi {
         private ConnectionKey() {}
     }
 
-    /** Flows of a proxy at a target, on one CPU. */
+    /** Per-CPU counts of the connections from one proxy to one target. */
     public static final class ConnectionCounts {
         public static final Layout LAYOUT = Layout.of("connection_counts");
         public static final Field OPENED = LAYOUT.field("opened");

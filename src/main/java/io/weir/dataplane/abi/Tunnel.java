@@ -16,19 +16,19 @@ public final class Tunnel {
 
     private Tunnel() {}
 
-    /** The tunnel to a target, from this host's own address. */
+    /** Encodes the tunnel to a target, with this host's address as the source. Returns 0 if no tunnel is used. */
     public static int of(DirectReturn directReturn, IpAddress target) {
         return directReturn.isTunnel()
                 ? directReturn.guePort() << PORT_SHIFT | Addresses.number(target.family()) << FAMILY_SHIFT
                 : 0;
     }
 
-    /** The number of a tunnel's source address. */
+    /** Returns the key of the tunnel's source address in the map {@code sources}. */
     public static int source(int tunnel) {
         return tunnel >> SOURCE_SHIFT & 0xff;
     }
 
-    /** The address family of the target. The tunnel must not be 0. */
+    /** Returns the address family of the tunnel's target. The argument must not be 0. */
     static IpAddress.Family family(int tunnel) {
         return Addresses.family(tunnel >> FAMILY_SHIFT & 0xff);
     }

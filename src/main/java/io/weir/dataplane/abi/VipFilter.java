@@ -6,9 +6,9 @@ import java.util.Collection;
 import java.util.Optional;
 
 /**
- * A bit filter that lets the data path skip destinations that are not and never were a VIP. Each address hashes to one
- * bit. A set bit rules the address out, and a clear bit means that it may be a VIP. A listener without an address
- * clears all bits.
+ * A bitmap that lets the data path quickly skip packets that are not addressed to a current or former VIP. Each address
+ * hashes to one bit. A set bit rules the address out, and a clear bit means that the address may be a VIP. A listener
+ * that accepts any address clears all bits.
  */
 public final class VipFilter {
 
@@ -18,7 +18,7 @@ public final class VipFilter {
 
     private VipFilter() {}
 
-    /** A filter for listeners with these addresses. Empty means any address. */
+    /** Creates a filter for these listener addresses. An empty Optional stands for any address. */
     public static VipFilter of(Collection<Optional<IpAddress>> listeners) {
         VipFilter filter = new VipFilter();
         Arrays.fill(filter.words, -1);
@@ -26,14 +26,14 @@ public final class VipFilter {
         return filter;
     }
 
-    /** A filter from the words in the settings. */
+    /** Restores a filter from the 32-bit words of {@code settings.no_vips}. */
     public static VipFilter ofWords(int... words) {
         VipFilter filter = new VipFilter();
         System.arraycopy(words, 0, filter.words, 0, words.length);
         return filter;
     }
 
-    /** Adds the address of a listener. Empty means any address. */
+    /** Adds the address of a listener. An empty Optional stands for any address. */
     public void add(Optional<IpAddress> listener) {
         listener.ifPresentOrElse(
                 address -> {
@@ -43,7 +43,6 @@ public final class VipFilter {
                 () -> Arrays.fill(words, 0));
     }
 
-    /** A word of {@code settings.no_vips}. */
     public int word(int index) {
         return words[index];
     }

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the mode of each attached interface and why it was chosen, for status and log. Also reports interfaces that
- * are down, and other programs that see packets before Weir does.
+ * Tracks the XDP mode of each attached interface and why the mode was chosen, for {@code weir status} and the log. Also
+ * reports interfaces that are down, and other programs that see packets before Weir does.
  */
 final class AttachmentStatus {
 
@@ -41,7 +41,7 @@ final class AttachmentStatus {
         refresh();
     }
 
-    /** Makes the next call of {@link #all} ask the kernel again. */
+    /** Invalidates the cache, so that the next call of {@link #all} queries the kernel. */
     void refresh() {
         refreshedAt = System.nanoTime() - REFRESH.toNanos();
     }
@@ -51,7 +51,7 @@ final class AttachmentStatus {
         refresh();
     }
 
-    /** Synchronizes with the hooks found in the kernel. Unknown hooks were attached by an earlier process. */
+    /** Updates the status from the hooks found in the kernel, including hooks that an earlier process attached. */
     void found(Map<String, Image.Hook> hooks) {
         hooks.forEach(
                 (name, hook) -> reasons.computeIfAbsent(name, _ -> new Attachment(hook.mode(), "found attached")));
@@ -93,7 +93,7 @@ final class AttachmentStatus {
         return all;
     }
 
-    /** Keeps the previous results if the kernel does not answer, because this is only for information. */
+    /** Refreshes the cache. A kernel error only leaves the old values in place, because they are informational. */
     private void readKernel(Map<String, Integer> indices) {
         refreshedAt = System.nanoTime();
         try {

@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Attaches the data path to interfaces: always to both sides of TC, and in XDP modes also to XDP, which runs first, forwards what
- * it can and leaves the rest to TC.
+ * Attaches the data path to interfaces: always to TC ingress and egress, and in XDP modes also to XDP. The XDP program
+ * runs first, and passes the packets that it cannot handle to TC.
  */
 public final class Attachments {
 
@@ -68,7 +68,7 @@ public final class Attachments {
         this.status = new AttachmentStatus(tc);
     }
 
-    /** Renames pins after their interfaces, and removes pins of deleted interfaces. */
+    /** Renames the pinned links of interfaces that were renamed, and removes those of deleted interfaces. */
     private void followRenames() {
         pins.links().forEach((name, pin) -> {
             Optional<String> now;
@@ -88,7 +88,6 @@ public final class Attachments {
         });
     }
 
-    /** Reads all attached hooks from the kernel. */
     public Map<String, Image.Hook> read() {
         followRenames();
         Map<String, Image.Hook> hooks = look(pins, tc);
@@ -103,7 +102,7 @@ public final class Attachments {
         return hooks;
     }
 
-    /** Reads the attached hooks by interface name, without changing any pin or record. */
+    /** Reads the attached hooks by interface name. Unlike {@link #read}, this changes no pin and no file. */
     public static Map<String, Image.Hook> look(PinDirectory pins, TcHook tc) {
         Set<String> names = new TreeSet<>(tc.unpinned());
         pins.links().keySet().forEach(link -> names.add(link.interfaceName()));
@@ -116,12 +115,12 @@ public final class Attachments {
         return hooks;
     }
 
-    /** The mode and the reason of each attachment. */
+    /** Returns the XDP mode of each attached interface, and why that mode was chosen. */
     public Map<String, Attachment> reasons() {
         return status.all(indices());
     }
 
-    /** Interfaces on which the data path is attached. */
+    /** Returns the names of the interfaces to which the data path is attached. */
     public Set<String> names() {
         return status.names();
     }
@@ -133,12 +132,13 @@ public final class Attachments {
     }
 
     /**
-     * Replaces the programs of all attached hooks. Each packet meets either the old or the new program. The order matters if the
-     * new programs have other maps, so that replies of new connections always find their flow: first interfaces with replies
-     * only, then those with clients, and last the egress hooks for replies that the others missed.
+     * Replaces the programs of all attached hooks, each atomically. If the new programs use new maps, a reply must not
+     * reach an old program, which would not find a flow that a new program created. So the order is: interfaces that
+     * see only replies, then client-facing interfaces, and last the egress hooks, which handle replies that ingress
+     * missed.
      *
-     * @param listening interfaces with clients
-     * @param replaced called after each hook
+     * @param listening the names of the client-facing interfaces
+     * @param replaced called after each hook is replaced
      */
     public void replacePrograms(Set<String> listening, Runnable replaced) {
         List<Map.Entry<String, Image.Hook>> order = read().entrySet().stream()
@@ -163,7 +163,7 @@ public final class Attachments {
 
     private void replaceXdp(String name, Image.Hook hook, Runnable replaced) {
         if (hook.mode() != XdpMode.TC) {
-            // TC must be ready before XDP leaves packets to it.
+            // Replace the TC program first, because the new XDP program passes some packets to it.
             attachTc(name, hook.interfaceIndex(), TcDirection.INGRESS);
             xdp.replace(link(HostLinks.read(), name, hook.interfaceIndex()), hook.mode());
             replaced.run();
@@ -178,10 +178,10 @@ public final class Attachments {
     }
 
     /**
-     * Attaches the data path to an interface in the given mode. Does nothing if it already has that mode. TC stays attached
-     * while XDP is changed, so that no packet is missed.
+     * Attaches the data path to an interface in the given mode. Does nothing if the interface already has that mode. TC
+     * stays attached while XDP is changed, so that no packet is missed.
      *
-     * @throws DataplaneException if that is not possible; the former attachment stays then
+     * @throws DataplaneException if attaching fails; the previous attachment is then kept
      */
     public void attach(String name, Image.Hook hook) {
         followRenames();
@@ -215,7 +215,7 @@ public final class Attachments {
         return ModeChoice.of(link, hook.mode(), !host.ports(link).isEmpty());
     }
 
-    /** An interface has only one XDP mode, so the old program is detached first. */
+    /** Detaches the old XDP program first, because an interface cannot run native and generic XDP at once. */
     private Attachment changeXdp(HostLinks host, NetworkLink link, XdpMode mode, Attachment wanted) {
         Optional<XdpMode> former = XdpHook.mode(pins, link.name(), link.index());
         if (wanted.mode() == XdpMode.TC) {
@@ -249,8 +249,9 @@ public final class Attachments {
     }
 
     /**
-     * Reattaches to each NIC whose properties have changed. With a larger MTU, the driver may drop packets that do not fit into an XDP buffer,
-     * and refuses XDP only when it is attached again. A NIC that refused XDP may accept it now.
+     * Reattaches to each NIC whose properties have changed. After an MTU increase, a driver may drop packets that do
+     * not fit into an XDP buffer, and only reattaching makes it refuse XDP. Conversely, a NIC that refused XDP may now
+     * accept it.
      *
      * @param beforeDetach called with the interface's name before XDP is detached
      */
@@ -273,7 +274,7 @@ public final class Attachments {
                         }));
     }
 
-    /** With XDP, only the MTU matters. Without it, any change may make the driver accept it. */
+    /** If XDP is attached, only an MTU change matters. If not, any change may make the driver accept XDP. */
     private static boolean needsReattach(Nic before, Nic now, Optional<XdpMode> mode) {
         return mode.isPresent() ? before.mtu() != now.mtu() : !before.equals(now);
     }
@@ -288,7 +289,7 @@ public final class Attachments {
         }
     }
 
-    /** Interfaces with Weir's XDP program. */
+    /** Returns the names of the interfaces that run Weir's XDP program. */
     public Set<String> withXdp() {
         return xdp.interfaces();
     }
@@ -304,7 +305,7 @@ public final class Attachments {
         owned.release(name);
     }
 
-    /** @throws DataplaneException if another interface has this name now */
+    /** @throws DataplaneException if no interface has this name, or the interface has a different index */
     private static NetworkLink link(HostLinks host, String name, int index) {
         NetworkLink link = host.named(name)
                 .orElseThrow(() -> new DataplaneException(

@@ -28,8 +28,8 @@ public final class Detach {
     private Detach() {}
 
     /**
-     * @return what was removed or restored, one line each
-     * @throws DataplaneException if something could not be removed
+     * @return one message for each object that was removed and each setting that was restored
+     * @throws DataplaneException if an object could not be removed
      */
     public static List<String> everythingUnder(Path pinPath) {
         return everythingUnder(pinPath, TcHook.Kind.ofKernel());
@@ -64,8 +64,8 @@ public final class Detach {
     }
 
     /**
-     * Keeps the neighbour entries if there is another data path: it may need them, and may have no running node to
-     * restore them.
+     * Releases Weir's neighbour entries, unless the host has another data path. That data path may need the entries,
+     * and may have no running process to recreate them.
      */
     private static void releaseNextHops(HostRecord record, List<String> done) {
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;

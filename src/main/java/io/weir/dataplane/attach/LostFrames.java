@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts redirected XDP frames that a NIC refused, and stops redirecting to that NIC. This works only while the node
- * runs. Otherwise redirects rely on the features that the drivers reported earlier.
+ * Counts redirected XDP frames that a NIC refused, and stops redirecting to that NIC. This works only while the Weir
+ * process runs. Without the process, the data path relies on the XDP features that the drivers last reported.
  */
 public final class LostFrames implements AutoCloseable {
 
@@ -28,7 +28,6 @@ public final class LostFrames implements AutoCloseable {
 
     private LostFrames() {}
 
-    /** @param maps looks up a map of the data path by name */
     public static LostFrames watch(Function<String, BpfMap> maps) {
         LostFrames lost = new LostFrames();
         byte[] elf = ObjectFiles.read(ObjectFiles.SHIPPED, OBJECT);

@@ -25,7 +25,7 @@ public final class ModeChoice {
 
     private static final Logger LOG = LoggerFactory.getLogger(ModeChoice.class);
 
-    /** Virtual buses that pass packets of other guests to XDP without complete checksums. */
+    /** Hypervisor buses on which packets from other virtual machines reach XDP with incomplete checksums. */
     private static final Set<String> SHARED = Set.of("xen", "vmbus");
 
     private ModeChoice() {}
@@ -66,7 +66,7 @@ public final class ModeChoice {
                 || link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK;
     }
 
-    /** Chooses the XDP program. Only a physical NIC's driver passes packets exactly as they were on the wire. */
+    /** Chooses the XDP program variant. Only a physical NIC delivers packets exactly as they were on the wire. */
     static String program(NetworkLink link, XdpMode mode) {
         if (mode == XdpMode.GENERIC) {
             return BpfObjects.XDP_GENERIC;
@@ -89,7 +89,7 @@ public final class ModeChoice {
                 .toList();
     }
 
-    /** Returns the fallback to TC after a driver refused XDP. */
+    /** Returns a TC attachment whose reason says that the driver refused XDP. */
     static Attachment refused(Optional<String> driver, String refusal) {
         return new Attachment(
                 XdpMode.TC, "the driver" + driver.map(name -> " " + name).orElse("") + " refused XDP: " + refusal);

@@ -27,15 +27,15 @@ public final class PacketDelayLoop {
     /** The kind of packets in the loop. */
     public enum Use {
         /**
-         * Fragments that wait for the first one, and segments that wait for a PROXY header, see {@code
-         * bpf/output/fragment_queue.h}. More rounds would release them sooner, but each costs about 2 µs of CPU time.
+         * Holds IP fragments that arrive before the first fragment, and TCP segments that wait for a PROXY header. See
+         * {@code bpf/output/fragment_queue.h}. A faster loop would release them sooner, but each pass costs about 2 µs.
          */
         FRAGMENTS(
                 DelayInterfaces.FRAGMENTS,
                 20_000,
                 BpfObjects.WAIT,
                 "datagrams whose fragments arrive out of order are lost, and large first requests after a PROXY header are delayed"),
-        /** The tick of {@code bpf/sni/tick.h}. */
+        /** Holds one packet that circulates as a timer for SNI routing. See {@code bpf/sni/tick.h}. */
         TICK(
                 DelayInterfaces.TICK,
                 20,
@@ -68,14 +68,14 @@ public final class PacketDelayLoop {
         this.objects = objects;
     }
 
-    /** Recreates the interfaces if they were deleted. */
+    /** Recreates the veth pair if it was deleted. */
     public void repair() {
         if (first != 0 && NetworkInterfaces.name(first).isEmpty()) {
             open();
         }
     }
 
-    /** Creates the interfaces, or takes over those of an earlier process. */
+    /** Creates the veth pair, or reuses the pair that an earlier process created. */
     public void open() {
         try {
             RateLimitedVeth pair = use.interfaces.open(record, use.roundsPerSecond);

@@ -16,14 +16,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Attaches programs to TC: with pinned TCX links from kernel 6.6 on, before that with filters on clsact. A missing clsact is
- * created and recorded.
+ * Attaches programs to TC. Uses pinned TCX links on Linux 6.6 and later, and clsact filters on older kernels. A missing
+ * clsact qdisc is created, and recorded so that {@code weir detach} can remove it.
  */
 public final class TcHook {
 
-    /**
-     * The priority of Weir's filters. Other programs are unlikely to use this number, and an interface has only one data path.
-     */
+    /** The fixed priority that identifies Weir's TC filters. Other programs are unlikely to use this value. */
     private static final int PRIORITY = 0x5765;
 
     private static final int HANDLE = 1;
@@ -33,14 +31,12 @@ public final class TcHook {
     private final OwnedInterfaces owned;
     private final Kind kind;
 
-    /** How programs are attached. */
     public enum Kind {
-        /** TCX links, pinned. */
+        /** Programs are attached with pinned TCX links. */
         LINK,
-        /** Filters on clsact, owned by the interface itself. */
+        /** Programs are attached as filters on the clsact qdisc, which need no pin. */
         FILTER;
 
-        /** The kind that the running kernel supports. TCX exists since 6.6. */
         public static Kind ofKernel() {
             return KernelVersion.running().atLeast(6, 6) ? LINK : FILTER;
         }
@@ -53,7 +49,7 @@ public final class TcHook {
         this.kind = kind;
     }
 
-    /** Interfaces that may have Weir's program without a pin. */
+    /** Returns the interfaces that may run Weir's program as a clsact filter, which has no pin. */
     Set<String> unpinned() {
         return kind == Kind.FILTER ? owned.present().keySet() : Set.of();
     }
@@ -86,7 +82,7 @@ public final class TcHook {
         }
     }
 
-    /** Attaches, or replaces the program that is attached. */
+    /** Attaches the program, replacing Weir's previous program if there is one. */
     void attach(String name, int index, TcDirection direction, BpfProgram program) {
         Path pin = pin(name, direction);
         if (isAttached(name, index, direction)) {
@@ -101,7 +97,8 @@ public final class TcHook {
             }
         }
         if (kind == Kind.FILTER) {
-            pins.markFilters(true); // also after a replacement, because earlier versions did not create the marker
+            // Create the marker after a replacement too, because earlier versions did not create it.
+            pins.markFilters(true);
         }
     }
 

@@ -36,7 +36,7 @@ record XdpHook(PinDirectory pins, BpfObjects objects) {
         }
     }
 
-    /** The error to report if the interface already has an XDP program. */
+    /** Returns the error to report if another tool has attached an XDP program to the interface. */
     static Optional<DataplaneException> foreign(NetworkLink link) {
         return Xdp.query(link.index())
                 .map(foreign -> new DataplaneException(
@@ -56,8 +56,8 @@ record XdpHook(PinDirectory pins, BpfObjects objects) {
     }
 
     /**
-     * The kernel refuses XDP on an interface while an interface on top of it has XDP. So those are detached first and attached
-     * again; TC works meanwhile.
+     * Attaches XDP to an interface. The kernel refuses that while a device stacked on the interface has XDP, so such
+     * devices are detached first and reattached afterwards. TC handles their packets in between.
      */
     void attach(HostLinks host, NetworkLink link, XdpMode mode) {
         Set<String> ours = interfaces();

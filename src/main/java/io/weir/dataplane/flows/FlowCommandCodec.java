@@ -21,9 +21,7 @@ import java.util.function.IntFunction;
 /** Converts between replicated flows and the data path's commands and records. */
 public final class FlowCommandCodec {
 
-    /**
-     * The largest age, in jiffies. The data path compares 32-bit times, which works only for differences below 2^31.
-     */
+    /** The maximum flow age in jiffies. The data path's 32-bit times work only for differences below 2^31. */
     private static final long LONGEST = 1L << 30;
 
     private final Jiffies jiffies;
@@ -46,7 +44,7 @@ public final class FlowCommandCodec {
         FlowOrder.FAMILY.set(command, Addresses.number(client.address().family()));
     }
 
-    /** A new command is zeroed, so an IPv4 address needs only the first of the four words. */
+    /** Writes an address into a zeroed command. An IPv4 address fills only the first of the field's four words. */
     private static void writeAddress(byte[] command, Field field, IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
             field.set(command, address.low());
@@ -72,7 +70,7 @@ public final class FlowCommandCodec {
         if (flow.directReturn().isPresent()) {
             FlowOrder.MODE.set(command, FlowAbi.MODE_DSR);
             FlowOrder.TUNNEL.set(command, Tunnel.of(flow.directReturn().get(), target.address()));
-            FlowOrder.SOURCE.set(command, FlowAbi.SOURCE_VIP); // see dsr_begin()
+            FlowOrder.SOURCE.set(command, FlowAbi.SOURCE_VIP); // as dsr_begin() in bpf/mode/dsr.h does
         }
         if (flow.source().isPresent()) {
             Flow.Peer source = flow.source().get().peer();
@@ -92,7 +90,7 @@ public final class FlowCommandCodec {
     }
 
     /**
-     * Converts a record of the flow table.
+     * Converts a record of the flow table to the form that is sent to peers.
      *
      * @param now the current time in jiffies
      * @param sources looks up a source address by its number

@@ -15,8 +15,8 @@ import java.util.function.BiConsumer;
 import java.util.function.ObjIntConsumer;
 
 /**
- * Sends commands for single flows to the data path and returns their results. Flows are changed this way because only
- * the kernel has a current view of the table. Thread-safe.
+ * Sends commands that change single flows to a BPF program, and returns the results. Java does not write the flow table
+ * directly, because packets change the table concurrently. Thread-safe.
  */
 public final class FlowCommands implements AutoCloseable {
 
@@ -34,22 +34,22 @@ public final class FlowCommands implements AutoCloseable {
     /**
      * Starts a batch of commands, for use by one thread.
      *
-     * @param fill writes a subject's command into a zeroed array, just before it is sent
-     * @param results receives each subject with its {@code enum order_result}
-     * @param <T> the type that the caller builds commands from
+     * @param fill writes the command for one item into a zeroed array, just before the command is sent
+     * @param results receives each item with its {@code enum order_result}
+     * @param <T> the type of the items
      */
     public <T> Batch<T> batch(BiConsumer<T, byte[]> fill, ObjIntConsumer<T> results) {
         return new Batch<>(fill, results);
     }
 
-    /** Sends one command for each subject, and ignores the results. */
+    /** Sends one command for each item in the list, and ignores the results. */
     public <T> void runAll(List<T> subjects, BiConsumer<T, byte[]> fill) {
         Batch<T> batch = batch(fill, (_, _) -> {});
         subjects.forEach(batch::add);
         batch.run();
     }
 
-    /** Deletes flows. The data path does that itself, so that no flow's end is counted twice. */
+    /** Asks the data path to delete flows. Deleting them from Java could count the end of a flow twice. */
     public void end(List<Flow> flows) {
         runAll(flows, (flow, command) -> {
             FlowCommandCodec.writeEnds(
@@ -98,7 +98,7 @@ public final class FlowCommands implements AutoCloseable {
             }
         }
 
-        /** Sends the remaining commands. */
+        /** Sends the commands that were collected so far. */
         public void run() {
             if (subjects.isEmpty()) {
                 return;

@@ -49,12 +49,12 @@ record FlowEndpoints(MemorySegment struct) {
         return new Flow.Peer(Addresses.read(struct, address, family), port.getInt(struct));
     }
 
-    /** Reads a reason from a field of the enclosing struct. */
+    /** Reads a reason code from the struct that begins with this {@code flow_ends}. */
     Optional<Reason> reason(Field field) {
         return Optional.of(Reason.values()[field.getInt(struct)]).filter(reason -> reason != Reason.NONE);
     }
 
-    /** Reads a monotonic timestamp from a field of the enclosing struct. */
+    /** Reads a monotonic timestamp from the struct that begins with this {@code flow_ends}, as wall-clock time. */
     Instant time(Field field) {
         return Instant.now().plusNanos(field.get(struct) - System.nanoTime());
     }

@@ -24,7 +24,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Reads events from the ring buffer without copying it. */
+/** Reads flow events directly from the BPF ring buffer. */
 public final class FlowEvents implements EventSource {
 
     private static final int BOTH_FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
@@ -107,8 +107,8 @@ public final class FlowEvents implements EventSource {
     }
 
     /**
-     * Rounded down: the time of the last packet is known only to a tick, and a connection must not seem to end before its last
-     * packet.
+     * Converts an idle time, subtracting one tick. The last packet's time is known only to a tick, and a connection
+     * must not appear to end before its last packet.
      */
     private Duration idle(long ticks) {
         return jiffies.duration(Math.max(0, ticks - 1));

@@ -32,10 +32,9 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
-/** Reads the flow table. */
 public final class FlowTable {
 
-    /** The number of buckets that are read at once, which is one megabyte. */
+    /** The number of buckets that are read at once. Together they take one megabyte. */
     private static final int SLICE = 512;
 
     private final Function<String, BpfMap> maps;
@@ -45,7 +44,7 @@ public final class FlowTable {
 
     /**
      * @param maps looks up a map by name; the caller closes the maps
-     * @param settings shows whether totals are enabled; reading them costs one more lookup for each flow
+     * @param settings shows whether per-flow counters are enabled; reading them costs one more lookup for each flow
      * @param marks the map {@code route_marks}, which exists only if the data path has had an SNI route
      */
     public FlowTable(Function<String, BpfMap> maps, SettingsTable settings, Optional<BpfMap> marks) {
@@ -58,7 +57,8 @@ public final class FlowTable {
     /** @param visitor returns false to stop */
     public void walk(Predicate<TrackedFlow> visitor) {
         try (Reader reader = new Reader()) {
-            Function<TrackedFlow, Boolean> visit = visitor::test; // allocated once, see Reader.read()
+            // Create the lambda once, outside the loop, because that is slow without the C2 compiler.
+            Function<TrackedFlow, Boolean> visit = visitor::test;
             walkRecords(
                     maps.apply(MapShape.FLOWS),
                     stored -> reader.read(stored).map(visit).orElse(true));
@@ -66,7 +66,7 @@ public final class FlowTable {
     }
 
     /**
-     * Visits all records of a table, including half-open flows and shadows.
+     * Visits all records of a flow table, including half-open flows and flows replicated from peers.
      *
      * @param visitor returns false to stop
      */
@@ -83,7 +83,7 @@ public final class FlowTable {
         }
     }
 
-    /** See {@link io.weir.engine.image.ActiveFlows#oldestFlows}. A closing flow counts, because its last packets need translating. */
+    /** Returns the age of each proxy's oldest flow. Closing flows count, because their last packets need NAT. */
     public Map<Integer, Duration> oldestFlows() {
         long now = Counters.jiffies(maps.apply(MapShape.EXPIRY));
         Map<Integer, Duration> oldest = new HashMap<>();
@@ -109,7 +109,7 @@ public final class FlowTable {
         });
     }
 
-    /** Returns the numbers of the source addresses that records use. */
+    /** Returns the keys in the map {@code sources} of all source addresses that flows use. */
     public static Set<Integer> sourceNumbers(BpfMap table) {
         Set<Integer> numbers = new HashSet<>();
         walkRecords(table, stored -> {
@@ -120,17 +120,17 @@ public final class FlowTable {
         return numbers;
     }
 
-    /** Starts a resumable scan of the buckets. */
     static MapSlices slices(BpfMap table) {
         return table.slices(SLICE);
     }
 
-    /** This node's flows at these positions, in their order. */
+    /** Looks up this node's flows by client, VIP and protocol. The result has the order of the argument. */
     public List<TrackedFlow> find(List<Cursor> positions) {
         List<TrackedFlow> found = new ArrayList<>();
         try (Reader reader = new Reader()) {
             FlowLookup lookup = new FlowLookup(maps, reader.arena);
-            Function<StoredFlow, Optional<TrackedFlow>> read = reader::read; // allocated once, see Reader.read()
+            // Create the lambdas once, outside the loop, because that is slow without the C2 compiler.
+            Function<StoredFlow, Optional<TrackedFlow>> read = reader::read;
             Consumer<TrackedFlow> add = found::add;
             for (Cursor at : positions) {
                 lookup.find(
@@ -145,7 +145,7 @@ public final class FlowTable {
         return found;
     }
 
-    /** Converts records to flows. Ages are relative to the creation of the reader. */
+    /** Converts flow table records to flows. Ages are computed from the time at which this reader was created. */
     private final class Reader implements AutoCloseable {
         private final Arena arena = Arena.ofConfined();
         private final Optional<FlowTotals> totals =
@@ -155,7 +155,7 @@ public final class FlowTable {
         private final long now = Counters.jiffies(maps.apply(MapShape.EXPIRY));
         private final IntFunction<IpAddress> sources = SourceTable.reader(maps);
 
-        /** Empty unless the flow is this node's own, confirmed, and has not ended. */
+        /** Converts a record. Returns empty if the flow is half open, has ended, or is a replica of a peer's flow. */
         Optional<TrackedFlow> read(StoredFlow stored) {
             FlowState state = stored.state();
             if (!state.isConfirmed()) {

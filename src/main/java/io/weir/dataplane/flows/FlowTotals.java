@@ -25,12 +25,12 @@ public final class FlowTotals {
         this.counted = FlowAbi.FlowTotals.LAYOUT.allocate(arena);
     }
 
-    /** Empty if nothing was counted for this flow. */
+    /** Returns the flow's packet and byte counts; empty if nothing was counted. */
     public Optional<Flow.Totals> of(StoredFlow flow) {
         return of(flow, flow.state().isConfirmed() ? flow.get(FlowAbi.Flow.RECENT_TOTALS) : 0);
     }
 
-    /** @param recent the counts that are still in the flow record, in the format of {@code bpf/flow/totals.h} */
+    /** @param recent the counts in the flow record that are not yet in the map; see {@code bpf/flow/totals.h} */
     public Optional<Flow.Totals> of(StoredFlow flow, long recent) {
         key.set(ValueLayout.JAVA_INT, 0, flow.place());
         if (!totals.lookup(key, counted)) {

@@ -9,11 +9,12 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Counts the half-open flows of each target. They are not counted as active, but can last as long: an unanswered UDP
- * flow has the UDP timeout, and a guest has the timeout of established flows.
+ * Counts the half-open flows of each target. These flows are not counted as active, but can last as long as active
+ * ones. An unanswered UDP flow has the full UDP timeout. A connection that was established while the table was full
+ * also counts as half open, and has the timeout of established flows.
  *
- * <p>The data path keeps a count for each target. Counting by proxy needs a table scan, which runs at most once a
- * second, and less often for a large table because it blocks the engine. Not thread-safe.
+ * <p>The data path keeps a count for each target. Counting by proxy needs a table scan, which blocks the engine. So the
+ * scan runs at most once a second, and less often for a large table. Not thread-safe.
  */
 public final class HalfOpenTargets {
 
@@ -41,16 +42,16 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * The number for one target. Call this before reading the active flows: a flow changes from half-open to active and
-     * never back, so no flow is missed.
+     * Returns the number of half-open flows to a target. Call this before counting the active flows, so that a flow
+     * that becomes active between the two reads is not missed.
      */
     public long on(int target) {
         return counters.halfOpen(target);
     }
 
     /**
-     * The number for one proxy and target, at most a second old. While the next scan is delayed, returns the target's
-     * total for all proxies.
+     * Returns the number of half-open flows from one proxy to a target, at most a second old. If a scan is needed but
+     * must wait, returns the target's total for all proxies.
      */
     public long on(int proxy, int target) {
         if (on(target) == 0) {

@@ -26,10 +26,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Reads the failed connections of {@code bpf/flow/failure.h}. */
+/** Reads the reports of failed connections that {@code bpf/flow/failure.h} writes. */
 public final class KernelFailures implements FailureSource, AutoCloseable {
 
-    /** A handshake older than this is reported as pending, because the client has retransmitted its SYN by then. */
+    /** An unfinished handshake is reported after this time, by which the client has retransmitted its SYN. */
     private static final Duration PENDING_AFTER = Duration.ofMillis(1500);
 
     private final Function<String, BpfMap> maps;
@@ -86,7 +86,7 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
         return found;
     }
 
-    /** Matches the handshakes that expiry will count as failed, see {@code has_failed()} in the BPF code. */
+    /** Whether the flow is a handshake that counts as failed if it times out, like {@code has_failed()} in C. */
     private static boolean isWaiting(StoredFlow stored) {
         return (stored.state() == FlowState.SYN_SENT || stored.state() == FlowState.SYN_RECEIVED)
                 && ((stored.get(FlowAbi.Flow.ANSWERED) & FlowAbi.ANSWERED_UNPROVEN) == 0

@@ -43,7 +43,7 @@ public final class KernelInspection implements Inspection, AutoCloseable {
     private final IndexLookup names;
     private Optional<KernelTrace> trace = Optional.empty();
 
-    /** The objects and the commands must outlive this object. */
+    /** The caller must keep {@code objects} and {@code commands} open until this object is closed. */
     public KernelInspection(BpfObjects objects, FlowCommands commands, Jiffies jiffies, IndexLookup names) {
         this.objects = objects;
         this.commands = commands;

@@ -25,13 +25,13 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * The map {@code persistence}. A write by the node may overwrite a concurrent write by a packet. That packet's flow
- * stores its server again at the next expiry scan.
+ * The map {@code persistence}, which binds clients to servers. A write from Java may overwrite a concurrent write by
+ * the data path. The data path repairs that: at the next expiry scan, the affected flow stores its server again.
  *
  * @param clock the BPF clock, in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
-    /** An entry from a peer is backdated by this many jiffies, so that it is not sent back as a local change. */
+    /** An entry from a peer is backdated by this many jiffies, so that it is not mistaken for a local change. */
     private static final int LONG_AGO = 1 << 24;
 
     @Override
@@ -128,7 +128,7 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
         return new Key(PersistenceKey.GROUP.getInt(struct), new Cidr(client, PersistenceKey.PREFIX.getInt(struct)));
     }
 
-    /** Returns empty if the entry has expired. */
+    /** Decodes a map entry. Returns empty if the entry has expired. */
     private Optional<PersistenceEntry> entry(Key key, MemorySegment value, long now) {
         Duration left = jiffies.since(now, Persistence.EXPIRES.get(value));
         Optional<Endpoint> server = Optional.of(Persistence.FAMILY.getInt(value))

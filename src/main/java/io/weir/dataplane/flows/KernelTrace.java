@@ -32,10 +32,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
-/** A running trace of {@code bpf/trace.h}. */
+/** A running packet trace, as shown by {@code weir trace}. The BPF side is {@code bpf/trace.h}. */
 final class KernelTrace implements Inspection.Trace {
 
-    /** The data path stops tracing if the node has not read for this long. */
+    /** The data path stops tracing if this process has not read the trace for this long. */
     private static final Duration LEASE = Duration.ofSeconds(3);
 
     private static final Map<Integer, String> HOOKS = Map.of(
@@ -57,7 +57,7 @@ final class KernelTrace implements Inspection.Trace {
         this.counters = new Counters(maps);
         this.clock = clock;
         this.names = names;
-        settings.traceUntil(0); // A node that was killed may have left its trace running.
+        settings.traceUntil(0); // a process that was killed may have left its trace running
         ring.consume(_ -> {}, Integer.MAX_VALUE);
         this.omittedBefore = counters.omitted(DiagnosisAbi.BUDGET_TRACE);
         write(filter, maps.apply(MapShape.TRACE_FILTERS));
@@ -112,8 +112,8 @@ final class KernelTrace implements Inspection.Trace {
         int verdict = Trace.VERDICT.getInt(record);
         Optional<Reason> reason = ends.reason(Trace.REASON);
         int hook = Trace.HOOK.getInt(record);
-        // A response that replaces the packet counts as forwarded. So does a packet passed at egress, which the kernel
-        // then sends.
+        // Two cases also count as forwarded: the data path replaced the packet with a response, or it passed the packet
+        // at egress, after which the kernel sends it.
         Reason.Verdict plain = verdict == DiagnosisAbi.TRACE_DROPPED
                 ? Reason.Verdict.DROPPED
                 : verdict == DiagnosisAbi.TRACE_SENT || hook == DiagnosisAbi.TRACE_EGRESS

@@ -49,7 +49,7 @@ public final class OwnFlowTable implements OwnFlows {
         this.maps = maps;
         this.codec = new FlowCommandCodec(jiffies, proxies);
         this.counters = counters;
-        // The kernel never reuses a map's id, and this map survives a resize of the flow table.
+        // Identify the table by the id of the targets map: ids are never reused, and this map survives a resize.
         this.table = boot() ^ maps.apply(MapShape.TARGETS).info().id();
     }
 
@@ -101,7 +101,10 @@ public final class OwnFlowTable implements OwnFlows {
         }
     }
 
-    /** Skips silent UDP flows: peers got a close event for them, and get an open event if they become active again. */
+    /**
+     * Whether peers should hold a replica of the flow. A UDP flow that is idle past its timeout is excluded: peers
+     * received a close event for it, and receive an open event if it becomes active again.
+     */
     private static boolean isSentToPeers(StoredFlow stored) {
         FlowState state = stored.state();
         return state.isConfirmed() && (state != FlowState.SILENT || stored.protocol() != Protocol.UDP.number());

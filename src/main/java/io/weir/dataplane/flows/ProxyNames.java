@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 /** Maps proxy names to their numbers in the data path, and back. Not thread-safe. */
 public final class ProxyNames {
 
-    /** The largest number that fits into a flow record. No proxy has it. */
+    /** Stands for an unknown proxy. No proxy has this number, which is the largest that fits in a flow record. */
     static final int UNKNOWN = 0xffffff;
 
     private final Supplier<Map<Integer, String>> current;
@@ -19,13 +19,13 @@ public final class ProxyNames {
         this.current = current;
     }
 
-    /** The number, or {@link #UNKNOWN}. */
+    /** Returns the number of the proxy with this name, or {@link #UNKNOWN}. */
     int number(String name) {
         refresh();
         return numbers.getOrDefault(name, UNKNOWN);
     }
 
-    /** The name; empty if the proxy was removed. */
+    /** Returns the name of the proxy with this number, or "" if the proxy was removed. */
     String name(int number) {
         refresh();
         return names.getOrDefault(number, "");

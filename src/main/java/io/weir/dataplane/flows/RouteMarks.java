@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Reads the marks that record which SNI route each flow took, see {@code bpf/sni/route_mark.h}. Not thread-safe. */
+/** Reads the map that records each flow's SNI route. See {@code bpf/sni/route_mark.h}. Not thread-safe. */
 public final class RouteMarks {
 
     private final BpfMap marks;
@@ -39,7 +39,8 @@ public final class RouteMarks {
     }
 
     /**
-     * Returns the name of a flow's route. Empty if the flow took none, began on another node, or its route was removed.
+     * Returns the name of a flow's SNI route. Returns empty if the flow used no SNI route, if it began on another node,
+     * or if the route was removed.
      */
     Optional<String> of(StoredFlow flow) {
         place.set(JAVA_INT, 0, flow.place());
@@ -48,7 +49,7 @@ public final class RouteMarks {
                 .map(splice -> names.get(mark.get(JAVA_LONG, 0) ^ Integer.toUnsignedLong(splice.offset())));
     }
 
-    /** Copies the marks of migrated flows to the flows' positions in the new table. */
+    /** After a migration, copies the SNI route of each flow to the flow's index in the new flow table. */
     public static void copy(Map<String, BpfMap> earlier, BpfObjects objects) {
         BpfMap from = earlier.get(MapShape.ROUTE_MARKS);
         BpfMap to = objects.maps().get(MapShape.ROUTE_MARKS);
@@ -73,13 +74,13 @@ public final class RouteMarks {
         }
     }
 
-    /** Compares the splice too, because a later connection may use the same ports. */
+    /** Finds a flow in the new table. Also compares the sequence offset, because ports may have been reused. */
     private static Optional<StoredFlow> copyOf(StoredFlow flow, FlowLookup table) {
         return table.find(
                 flow.client(), flow.vip(), Protocol.TCP, copy -> copy.splice().equals(flow.splice()));
     }
 
-    /** @param key a key of the map of SNI routes */
+    /** Hashes the server name in a key of the map {@code sni_routes}. */
     static long hash(MemorySegment key) {
         Field name = ServiceAbi.SniKey.NAME;
         long hash = 0;

@@ -21,8 +21,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Assigns numbers, starting at 1, to the peers that own shadows. A number is written to a map with the peer's name
- * before any shadow uses it, so the next process knows the owners even after a crash. Not thread-safe.
+ * Assigns numbers, starting at 1, to the peers whose flows are replicated to this node. The number and the peer's name
+ * are written to a map before any flow uses the number, so that they survive a crash. Not thread-safe.
  */
 final class ShadowOwners {
 
@@ -30,7 +30,7 @@ final class ShadowOwners {
     private final BpfMap map;
     private final IntToLongFunction shadowCount;
 
-    /** @param shadowCount returns the number of shadows that an owner number has */
+    /** @param shadowCount returns how many replicated flows carry a given peer number */
     ShadowOwners(BpfMap map, IntToLongFunction shadowCount) {
         this.map = map;
         this.shadowCount = shadowCount;
@@ -43,7 +43,7 @@ final class ShadowOwners {
                 .boxed();
     }
 
-    /** Peers that have shadows. */
+    /** Returns the peers that have replicated flows on this node. */
     Set<NodeId> all() {
         Set<NodeId> all = new TreeSet<>();
         numbers.forEach((owner, number) -> {
@@ -54,18 +54,17 @@ final class ShadowOwners {
         return all;
     }
 
-    /** Returns the owner numbers that have shadows but no known peer. */
+    /** Returns the peer numbers that replicated flows carry, but that belong to no known peer. */
     Set<Integer> nameless() {
         return inUse().filter(number -> !numbers.containsValue(number)).collect(Collectors.toSet());
     }
 
-    /** The peer's number, if it has one. */
     OptionalInt known(NodeId owner) {
         Integer number = numbers.get(owner);
         return number == null ? OptionalInt.empty() : OptionalInt.of(number);
     }
 
-    /** The peer's number, or a new one. Empty if all numbers belong to peers with shadows. */
+    /** Returns the peer's number, assigning one if necessary. Returns empty if all numbers are in use. */
     OptionalInt number(NodeId owner) {
         OptionalInt known = known(owner);
         if (known.isPresent()) {
@@ -89,7 +88,7 @@ final class ShadowOwners {
                 .findFirst();
     }
 
-    /** See {@link io.weir.flow.Shadows#table}. */
+    /** Returns the id of the peer's flow table, as stored by {@link #noteTable}; empty if none was stored. */
     OptionalLong table(NodeId owner) {
         OptionalInt number = known(owner);
         if (number.isEmpty()) {
@@ -100,7 +99,8 @@ final class ShadowOwners {
     }
 
     /**
-     * Stores the id of the peer's flow table. Does nothing if no number is free, because the peer has no shadows then.
+     * Stores the id of the peer's flow table. Does nothing if the peer can get no number, because none of its flows are
+     * stored in that case.
      */
     void noteTable(NodeId owner, long table) {
         number(owner).ifPresent(number -> write(number, owner, table));

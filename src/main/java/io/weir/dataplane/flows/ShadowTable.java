@@ -23,8 +23,8 @@ import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
 /**
- * The shadows (replicated flows of peers) in the flow table. They are changed by commands to the data path, because
- * only the kernel has a current view of this node's flows. None are kept on the Java heap.
+ * The flows that are replicated from peers (shadows). They are stored in the kernel's flow table, not on the Java heap.
+ * They are changed by commands to a BPF program, because packets change the same table concurrently.
  *
  * <p>Any thread may read the counts. The other methods are not thread-safe.
  */
@@ -40,10 +40,10 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     private boolean hasAskedForPortIndex;
 
     /**
-     * Takes over the shadows of an earlier process, and drops those without a known owner.
+     * Takes over the replicated flows that an earlier process stored, and drops those whose peer is unknown.
      *
      * @param objects the loaded programs, which must outlive this object
-     * @param createPortIndex called before the first flow with a source port is stored
+     * @param createPortIndex called before the first flow with a translated source port is stored
      * @param closing called by {@link #close}
      */
     public ShadowTable(
@@ -68,7 +68,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         }
     }
 
-    /** Drops all shadows. A node without a cluster would otherwise keep them forever. */
+    /** Drops all flows replicated from peers. A node that has left its cluster would otherwise keep them forever. */
     public static void forgetAll(BpfObjects objects, FlowCommands commands, Jiffies jiffies) {
         try (ShadowTable table = new ShadowTable(
                 objects,
@@ -102,7 +102,8 @@ public final class ShadowTable implements Shadows, AutoCloseable {
                     switch (result) {
                         case FlowCommandAbi.ORDER_KEPT -> kept.add(flow);
                         case FlowCommandAbi.ORDER_REFUSED -> refused.add(flow);
-                        case FlowCommandAbi.ORDER_OUTDATED -> {} // the peer will receive the newer flow
+                        // another peer has a newer flow on these ports
+                        case FlowCommandAbi.ORDER_OUTDATED -> {}
                         default -> {
                             stored[0]++;
                             if (result == FlowCommandAbi.ORDER_UNKNOWN || codec.hasUnknownProxy(flow)) {
@@ -130,7 +131,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         OptionalInt owner = owners.known(from);
         OptionalInt heir = owners.number(to);
         if (owner.isEmpty() || heir.isEmpty()) {
-            return; // the flows keep their owner until its next full synchronization
+            return; // The flows stay assigned to the old peer until the next full synchronization with that peer.
         }
         commands.runAll(flows, (flow, command) -> {
             codec.write(command, FlowCommandAbi.ORDER_TURN, owner.getAsInt(), flow, sources);
@@ -181,7 +182,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
 
     @Override
     public long capacity() {
-        // Not through SettingsTable: mapping and unmapping its memory takes fifty times as long.
+        // Read the map directly. SettingsTable would mmap and munmap it, which takes fifty times as long.
         return NodeAbi.Settings.MAX_FLOWS.get(objects.map(MapShape.SETTINGS).get(0));
     }
 
@@ -191,7 +192,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     }
 
     /**
-     * Runs a command on each matching shadow of these owners.
+     * Runs a command on each matching flow that is replicated from the peers with these numbers.
      *
      * @return the number of flows that were changed
      */
@@ -220,7 +221,10 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         return field.get(objects.map(MapShape.SHADOW_STATE).get(0), index);
     }
 
-    /** The flows stay in the kernel: packets promote them while no process runs, and the next process takes them over. */
+    /**
+     * Leaves the replicated flows in the kernel. The data path takes one over when a packet for it arrives, even while
+     * no process runs, and the next process reuses them.
+     */
     @Override
     public void close() {
         closing.run();

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out which targets are used by shadows, because a removed target must be kept while shadows use it. The flow
- * table is scanned on demand, in a background thread.
+ * Finds the targets that are used by flows replicated from peers, because a removed target must be kept while such
+ * flows use it. The flow table is scanned on demand, in a background thread.
  */
 public final class ShadowTargets implements AutoCloseable {
 
@@ -31,7 +31,7 @@ public final class ShadowTargets implements AutoCloseable {
     private final TargetTable targets;
     private final LongSupplier nanos;
 
-    /** The targets without shadows. Unlike the targets in use, this set is bounded whatever peers send. */
+    /** The targets that no replicated flow uses. The set of used targets could grow without limit from peer data. */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 
     private Optional<Thread> walk = Optional.empty();
@@ -49,7 +49,7 @@ public final class ShadowTargets implements AutoCloseable {
         this.nanos = nanos;
     }
 
-    /** Whether a shadow used this target at the last scan. Returns true while there is no recent result. */
+    /** Whether a replicated flow used this target at the last scan. Returns true if there is no recent scan. */
     public synchronized boolean has(int target) {
         if (FlowCommandAbi.ShadowState.ALL.get(maps.apply(MapShape.SHADOW_STATE).get(0)) == 0) {
             return false;

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Finds the data paths of this host by their records, to explain why one is not visible from here. */
+/** Explains why a data path is not visible to this process, using the {@link HostRecord} files of the host. */
 public final class DataPathLocations {
 
     private static final Path NAMED = Path.of("/run/netns");
@@ -19,7 +19,7 @@ public final class DataPathLocations {
 
     private DataPathLocations() {}
 
-    /** Explains why no data path was found under a pin path, and what to do. */
+    /** Returns a message that explains why no data path was found under a pin path, and what to do. */
     public static String absence(Path pinPath) {
         try {
             boolean isRecorded = new HostRecord(pinPath).namespace().isPresent();

@@ -14,33 +14,31 @@ import java.util.zip.CRC32;
 public enum DelayInterfaces {
     FRAGMENTS(0),
     TICK(2),
-    /**
-     * Stays down. It is the input interface of route lookups, see {@code fib_lookup} in {@code bpf/output/next_hop.h}.
-     */
+    /** A pair that stays down, and serves as the input interface of {@code fib_lookup} in {@code next_hop.h}. */
     ROUTES(4);
 
     /** The kind of {@link HostRecord} entry for these interfaces. */
     static final String KIND = "waiting-line";
 
-    /** The queue limit. It is never reached: at most 512 fragments wait, and none is larger than 64 KiB. */
+    /** The queue limit, which is never reached: at most 512 fragments of at most 64 KiB are queued. */
     private static final int QUEUE_BYTES = 64 << 20;
 
-    /** The number at the end of the first interface's name. The second interface has the next one. */
+    /** The suffix of the first interface's name. The second interface's suffix is one higher. */
     private final int number;
 
     DelayInterfaces(int number) {
         this.number = number;
     }
 
-    /** Records and creates the pair, or takes over that of an earlier process. */
+    /** Creates the veth pair and adds it to the record, or reuses the pair that an earlier process created. */
     public RateLimitedVeth open(HostRecord record, int roundsPerSecond) {
         record.add(List.of(new HostRecord.Entry(KIND, name(record, number), "")));
         return RateLimitedVeth.open(name(record, number), name(record, number + 1), roundsPerSecond, QUEUE_BYTES);
     }
 
     /**
-     * Records and creates a pair with forwarding enabled on its first interface, unless it exists. Returns that
-     * interface's index.
+     * Creates the veth pair with IP forwarding enabled on its first interface, unless such a pair exists. Returns the
+     * index of the first interface.
      */
     public int openForwarding(HostRecord record) {
         String name = name(record, number);
@@ -69,7 +67,7 @@ public enum DelayInterfaces {
                 .toList();
     }
 
-    /** An interface name has at most 15 characters. Each data path of a host has its own pairs. */
+    /** Builds an interface name that is unique to the data path, within the kernel's limit of 15 characters. */
     private static String name(HostRecord record, int number) {
         CRC32 path = new CRC32();
         path.update(record.pinPath().toString().getBytes(StandardCharsets.UTF_8));

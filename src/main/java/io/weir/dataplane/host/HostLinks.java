@@ -44,7 +44,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 .map(NetworkLink::lower)
                 .filter(lower -> lower != 0) // 0: the lower device is in another network namespace
                 .collect(Collectors.toSet());
-        // Packets for a VLAN device on a bond or bridge arrive at the NICs below it.
+        // A VLAN device on a bond or bridge receives its packets from the member NICs, so include those NICs.
         Set<Integer> untagging = all.stream()
                 .filter(link -> tagged.contains(link.index()) || tagged.contains(link.master()))
                 .filter(stripsTags)
@@ -72,7 +72,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
         return link.lower() != 0 || !ports(link).isEmpty();
     }
 
-    /** Returns the interfaces stacked on this one, the uppermost last. */
+    /** Returns the interfaces that are stacked on the given interface, with the uppermost last. */
     public Set<NetworkLink> above(NetworkLink link) {
         return link.above(links.values());
     }
@@ -85,7 +85,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 .collect(Collectors.toSet());
     }
 
-    /** Returns the index of the interface's bond, or 0. The kernel runs a bond's programs on its members. */
+    /** Returns the index of the bond that the interface is a member of, or 0. Members run the bond's programs. */
     public int bond(NetworkLink link) {
         return Optional.ofNullable(links.get(link.master()))
                 .filter(master -> master.isKind(BOND))

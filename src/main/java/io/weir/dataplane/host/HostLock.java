@@ -6,7 +6,7 @@ import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
 import java.util.function.Supplier;
 
-/** A host-wide lock that a data path holds while it reads other data paths' records and changes its own. */
+/** A host-wide lock. A process holds it while it reads other {@link HostRecord} files and changes its own. */
 final class HostLock {
 
     private static final LockFile FILE =
@@ -14,7 +14,7 @@ final class HostLock {
 
     private HostLock() {}
 
-    /** Runs the work with the lock. Not reentrant. */
+    /** Runs the work while holding the lock. Not reentrant. */
     static synchronized <T> T holding(Supplier<T> work) {
         try (LockFile.Held _ = FILE.lock()) {
             return work.get();

@@ -17,23 +17,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The record of a data path: its interfaces and its changes of kernel settings, with their former values. Each change is recorded
- * before it is made, so that a later {@code weir detach} can undo it, also after a crash. The file is in {@code /run}, because
- * neither it nor the changes survive a reboot. It is named after the pin path. Other data paths read it: a setting that several
- * need stays until the last one is detached. A line is a kind, a subject and, for some kinds, the former value, separated by
- * tabs.
+ * A file that lists what a data path has changed on the host: interfaces, and sysctls with their previous values. Each
+ * change is recorded before it is made, so that {@code weir detach} can undo it even after a crash. The file is named
+ * after the pin path, and is in {@code /run} because the changes do not survive a reboot. Other data paths read the
+ * file, so that a shared setting stays until its last user is detached. Each line has three tab-separated columns:
+ * kind, subject and previous value (which may be empty).
  */
 public final class HostRecord {
 
-    /** The kind of entry for the network namespace that the data path is attached in. */
+    /** The entry type that records the network namespace in which the data path is attached. */
     private static final String NAMESPACE = "namespace";
 
-    /** The kind of entry for a clsact that Weir created. */
+    /** The entry type that records a clsact qdisc that Weir created. */
     public static final String CLSACT = "clsact";
 
     private static final Path DIRECTORY = OwnFiles.RUN.resolve("data-paths");
 
-    /** The file size limit. A record with thousands of interfaces needs a tenth of it. */
+    /** The file size limit, which is ten times the size of a record with thousands of interfaces. */
     private static final int MAX_BYTES = 16 << 20;
 
     /** Matches a valid interface name. It excludes "/", "." and "..", because names are used in paths. */
@@ -54,7 +54,6 @@ public final class HostRecord {
      */
     public record Entry(String kind, String subject, String before) {}
 
-    /** Reads the record of the data path under a pin path. */
     public HostRecord(Path pinPath) {
         this.pinPath = Pins.canonical(pinPath);
         String name = this.pinPath.toString().substring(1).replace("%", "%25").replace("/", "%2f");
@@ -74,7 +73,7 @@ public final class HostRecord {
         }
     }
 
-    /** Validates an entry, because Weir acts on the record as root. */
+    /** Validates an entry from the file, because Weir undoes the recorded changes with root privileges. */
     private boolean isPossible(Entry entry) {
         boolean isPossible = switch (entry.kind()) {
             case NAMESPACE -> entry.subject().matches("[0-9]{1,20}");
@@ -83,7 +82,7 @@ public final class HostRecord {
                 isInterface(entry.subject()) && entry.before().matches("[0-9]{1,9}");
             case CLSACT -> isInterface(entry.subject());
             case DelayInterfaces.KIND -> DelayInterfaces.isPossible(this, entry);
-            default -> true; // written by another version, and never acted on
+            default -> true; // another version wrote this entry type, and this version ignores it
         };
         if (!isPossible) {
             LOG.warn("{}: ignoring the invalid '{}' entry for '{}'", file.path(), entry.kind(), entry.subject());
@@ -100,9 +99,9 @@ public final class HostRecord {
     }
 
     /**
-     * Binds the record to this thread's network namespace.
+     * Checks that the record belongs to this thread's network namespace, and clears a record that is obsolete.
      *
-     * @throws DataplaneException if the data path is attached in another one: its interfaces cannot be reached from here
+     * @throws DataplaneException if the data path is attached in another network namespace
      */
     public void requireHere(PinDirectory pins) {
         Optional<String> namespace = namespace();
@@ -114,7 +113,7 @@ public final class HostRecord {
             throw new DataplaneException(
                     "the data path under " + pinPath + " " + elsewhere.get() + ", or set another :pin-path", 0);
         }
-        // The settings of a deleted namespace are gone, too.
+        // Any recorded namespace is no longer attached, so its entries are obsolete.
         entries.clear();
         store();
     }
@@ -128,12 +127,12 @@ public final class HostRecord {
                         + DataPathLocations.namespace(cookie).orElse("nsenter --net") + ")");
     }
 
-    /** Makes the record visible to other data paths. */
+    /** Creates the file if necessary, so that other data paths of this host can find it. */
     public void open() {
         add(List.of(new Entry(NAMESPACE, here(), "")));
     }
 
-    /** Removes the record. */
+    /** Removes the namespace entry. The file is deleted when it has no entries left. */
     public void close() {
         entries(NAMESPACE).forEach(this::remove);
     }
@@ -147,7 +146,7 @@ public final class HostRecord {
                 .toList();
     }
 
-    /** The pin paths of all visible data paths of this host. */
+    /** Returns the pin paths of all data paths that have a record and are visible in this mount namespace. */
     static List<Path> pinned() {
         if (!Files.isDirectory(DIRECTORY)) {
             return List.of();
@@ -162,7 +161,7 @@ public final class HostRecord {
         }
     }
 
-    /** Entries in the order in which they were added. */
+    /** Returns the entries of one kind, in the order in which they were added. */
     public List<Entry> entries(String kind) {
         return entries.stream().filter(entry -> entry.kind().equals(kind)).toList();
     }
@@ -196,7 +195,7 @@ public final class HostRecord {
         }
     }
 
-    /** The namespace's cookie as text. */
+    /** Returns the cookie of the recorded network namespace, as a decimal number. */
     Optional<String> namespace() {
         return entries(NAMESPACE).stream().map(Entry::subject).findFirst();
     }
@@ -205,7 +204,7 @@ public final class HostRecord {
         return Long.toUnsignedString(NetworkNamespace.cookie());
     }
 
-    /** A link to a deleted interface reports the index 0. */
+    /** Whether a pinned BPF link is still attached. The link of a deleted interface reports the index 0. */
     private static boolean isAttached(Path link) {
         try (BpfLink opened = BpfLink.open(link)) {
             return opened.info().interfaceIndex() != 0;
@@ -222,7 +221,7 @@ public final class HostRecord {
                 OwnFiles.remove(file.path());
                 return;
             }
-            // Other processes list the directory, so the unfinished file must not look like a record.
+            // Write the temporary file outside the directory, or other processes would mistake it for a record.
             OwnFiles.replaceBy(
                     DIRECTORY.resolveSibling(name(file.path()) + ".new"),
                     file.path(),

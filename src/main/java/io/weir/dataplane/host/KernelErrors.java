@@ -19,7 +19,6 @@ public final class KernelErrors {
         }
     }
 
-    /** Like {@link #translate(Supplier)}, for work without a result. */
     public static void run(Runnable work) {
         try {
             work.run();

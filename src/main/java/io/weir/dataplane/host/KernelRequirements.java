@@ -9,24 +9,23 @@ import java.util.Optional;
  * Explains why a kernel refused the data path. A kernel is never rejected just for its version, because some
  * distributions backport features.
  *
- * @param version the kernel's version
  * @param architecture the architecture as Java names it: {@code amd64} or {@code aarch64}
  */
 public record KernelRequirements(KernelVersion version, String architecture) {
 
     private static final KernelVersion OLDEST = new KernelVersion(5, 15);
 
-    /** The first arm64 kernel whose JIT supports compare-and-exchange, which all objects need. */
+    /** The first arm64 kernel whose JIT supports atomic compare-and-exchange, which Weir's programs need. */
     private static final KernelVersion OLDEST_ARM64 = new KernelVersion(5, 18);
 
-    /** The end of the verifier's message about a timer in an interpreted program. */
+    /** The end of the verifier's error message when a program uses a BPF timer and the JIT is off. */
     private static final String INTERPRETED = "not allowed in non-JITed programs";
 
     public static KernelRequirements ofThisHost() {
         return new KernelRequirements(KernelVersion.running(), System.getProperty("os.arch", ""));
     }
 
-    /** The missing feature and what to do. Empty if the refusal has another reason. */
+    /** If a missing kernel feature caused the error, returns a message that names the feature and a remedy. */
     public Optional<String> unmet(KernelException refused) {
         if (!isAboutTheKernel(refused)) {
             return Optional.empty();
@@ -36,7 +35,7 @@ public record KernelRequirements(KernelVersion version, String architecture) {
                 : refusedProgram(refused));
     }
 
-    /** Without CAP_PERFMON, every kernel's verifier refuses the programs. */
+    /** Blames the kernel only if this process has its capabilities: without CAP_PERFMON, every verifier refuses. */
     private Optional<String> refusedProgram(KernelException refused) {
         return refused.program()
                 .filter(_ -> PermissionAdvice.hasCapabilities())
@@ -58,7 +57,7 @@ public record KernelRequirements(KernelVersion version, String architecture) {
         return Optional.empty();
     }
 
-    /** Whether the kernel's version may be the reason, and not missing privileges, missing memory or another program. */
+    /** Whether an old kernel may have caused the error. False for errors about privileges, memory or conflicts. */
     private static boolean isAboutTheKernel(KernelException refused) {
         return refused.errno() != Errno.EPERM
                 && switch (refused.category()) {

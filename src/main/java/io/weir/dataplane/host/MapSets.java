@@ -15,12 +15,12 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The sets of maps under a pin path, each in a directory. The directory's name is the ABI's hash and the set's state, so a
- * new process can finish the work of one that was killed:
+ * The sets of maps under a pin path, each in a directory. The name consists of the ABI's hash and the set's state, so a
+ * new process can finish an interrupted migration. The right column shows what the new process does:
  *
  * <pre>
  * HASH_making  not complete: no attached program uses it                  → removed
- * HASH_next    complete: programs are being moved to it from the others   → the move is finished
+ * HASH_next    complete: programs are being switched to this set          → the switch is finished
  * HASH         complete: all programs use it
  * HASH_old     its flows are all in another set by now                    → removed
  * </pre>
@@ -29,7 +29,7 @@ import java.util.regex.Pattern;
  */
 public final class MapSets {
 
-    /** Only this user may reach the maps. */
+    /** The permissions of a directory of maps: only the owner has access. */
     static final String PERMISSIONS = "rwx------";
 
     private static final String MAKING = "_making";
@@ -47,14 +47,14 @@ public final class MapSets {
         return NAME.matcher(PinDirectory.name(directory)).matches();
     }
 
-    /** Returns the set with this ABI that the programs use or are being switched to. */
+    /** Returns the directory of maps with this build's ABI that the programs use, or are being switched to. */
     public Optional<Path> own() {
         return Optional.of(next())
                 .filter(Files::isDirectory)
                 .or(() -> Optional.of(active()).filter(Files::isDirectory));
     }
 
-    /** Returns all other sets that may have flows: those of other ABIs, and those left by an interrupted migration. */
+    /** Returns the other directories of maps that may have flows: from other ABIs, or an interrupted migration. */
     public List<Path> others() {
         Optional<Path> own = own();
         return sets().stream()
@@ -63,17 +63,17 @@ public final class MapSets {
                 .toList();
     }
 
-    /** Whether a migration to this ABI's set was interrupted. */
+    /** Whether a migration to the maps of this build's ABI was interrupted. */
     public boolean isInterrupted() {
         return own().isPresent() && (Files.isDirectory(next()) || !others().isEmpty());
     }
 
-    /** Removes the incomplete and the retired sets. */
+    /** Removes the directories of maps that are incomplete ({@code _making}) or no longer used ({@code _old}). */
     public void tidy() {
         sets().stream().filter(set -> ends(set, MAKING) || ends(set, OLD)).forEach(PinDirectory::removeDirectory);
     }
 
-    /** Pins a set that is not complete yet. */
+    /** Pins new maps in a directory whose name marks them as incomplete. */
     public void make(Map<String, BpfMap> maps) {
         Path making = active().resolveSibling(AbiCheck.hash() + MAKING);
         try {
@@ -84,7 +84,7 @@ public final class MapSets {
         maps.forEach((name, map) -> map.pin(making.resolve(name)));
     }
 
-    /** Pins the maps that the active set does not have yet. */
+    /** Pins the maps that the active directory does not contain yet. */
     public void add(Map<String, BpfMap> maps) {
         maps.forEach((name, map) -> {
             if (!Files.exists(active().resolve(name))) {
@@ -93,29 +93,28 @@ public final class MapSets {
         });
     }
 
-    /** Marks the new set as complete: programs may use it. */
+    /** Renames the new directory of maps to mark it as complete, so that programs may use the maps. */
     public void markComplete() {
         rename(active().resolveSibling(AbiCheck.hash() + MAKING), next());
     }
 
-    /** Marks all other sets as unused, because {@link #own} has all flows. */
+    /** Marks all other directories of maps as unused. Call this once {@link #own} contains all flows. */
     public void retireOthers() {
         others().forEach(set -> {
             Path old = set.resolveSibling(hash(set) + OLD);
-            // After an interrupted migration, there may be two retired sets of one ABI.
+            // After an interrupted migration, an unused directory with this name may already exist.
             PinDirectory.removeDirectory(old);
             rename(set, old);
         });
     }
 
-    /** Makes {@link #own} the active set, once all programs use it. */
+    /** Marks {@link #own} as the active directory of maps. Call this once all programs use those maps. */
     public void activate() {
         if (Files.isDirectory(next())) {
             rename(next(), active());
         }
     }
 
-    /** Opens the maps of a directory, by name. */
     public static Map<String, BpfMap> open(Path directory) {
         Map<String, BpfMap> maps = new LinkedHashMap<>();
         PinDirectory.children(directory).forEach(pin -> maps.put(PinDirectory.name(pin), BpfMap.open(pin)));
@@ -123,9 +122,8 @@ public final class MapSets {
     }
 
     /**
-     * An open set of maps.
+     * The opened maps of one directory, by name.
      *
-     * @param maps the maps by name
      * @param isOwnAbi whether the maps have the layouts of this build
      */
     public record Opened(Map<String, BpfMap> maps, boolean isOwnAbi) implements AutoCloseable {
@@ -152,7 +150,7 @@ public final class MapSets {
         return root.resolve(AbiCheck.hash() + NEXT);
     }
 
-    /** Lists the sets, with those in the state {@code _next} last. */
+    /** Lists the directories of maps, with those that end in {@code _next} last. */
     private List<Path> sets() {
         List<Path> sets = new ArrayList<>(
                 PinDirectory.children(root).stream().filter(MapSets::isSet).toList());

@@ -23,10 +23,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class NextHopNeighbours {
 
-    /** Marks the entries as Weir's: {@code ip neighbour} shows {@code proto 119}. No routing daemon uses this number. */
+    /** Marks Weir's entries, as {@code proto 119} in {@code ip neighbour}. No routing daemon uses this number. */
     static final int PROTOCOL = 119;
 
-    /** A MAC address is confirmed again after this time, so a replaced machine is detected within half a minute. */
+    /** Neighbours are probed again after this time, so that a changed MAC address is noticed within 30 seconds. */
     private static final int MAX_AGE_SECONDS = 12;
 
     private static final Logger LOG = LoggerFactory.getLogger(NextHopNeighbours.class);
@@ -34,17 +34,16 @@ public final class NextHopNeighbours {
     private final HostRecord record;
     private final Set<NextHop> refused = new HashSet<>();
 
-    /** The next hops of the last call of {@link #keep}. The first call takes over the entries of an earlier process. */
+    /** The next hops that the last call of {@link #keep} kept resolved. Its first call adopts existing entries. */
     private Set<NextHop> kept = Set.of();
 
     private boolean isFirst = true;
 
-    /** @param pinPath the pin path of the data path that needs the next hops */
     public NextHopNeighbours(Path pinPath) {
         this.record = new HostRecord(pinPath);
     }
 
-    /** Keeps exactly these next hops resolved, and repairs entries that were changed by others. */
+    /** Keeps exactly these next hops resolved, and repairs neighbour entries that other programs have changed. */
     public void keep(Set<NextHop> wanted) {
         try (Neighbours table = new Neighbours()) {
             Map<NextHop, Entry> present = byHop(table);
@@ -67,7 +66,7 @@ public final class NextHopNeighbours {
         }
     }
 
-    /** Releases all next hops and returns their number. The running node of another data path restores its own. */
+    /** Releases all of Weir's neighbour entries, and returns their number. Any running node recreates its own. */
     public static int releaseAll() {
         try (Neighbours table = new Neighbours()) {
             int released = 0;

@@ -9,8 +9,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The interfaces of a data path, from its record. An interface can have only one data path: two would interfere with each other's
- * packets, and on kernels before 6.6 their filters would replace each other.
+ * The interfaces that a data path is attached to, as listed in its {@link HostRecord}. Two data paths cannot share an
+ * interface: they would interfere with each other's packets, and before Linux 6.6 their TC filters would replace each
+ * other.
  */
 public final class OwnedInterfaces {
 
@@ -44,10 +45,10 @@ public final class OwnedInterfaces {
         });
     }
 
-    /** Records an interface that is attached already. */
+    /** Records an interface to which the data path is already attached. */
     public void note(String name, int index) {
         if (!is(record.find(KIND, name), index)) {
-            release(name); // an earlier interface with this name
+            release(name); // forget any earlier interface that had this name
             record.add(List.of(new HostRecord.Entry(KIND, name, String.valueOf(index))));
         }
     }

@@ -18,14 +18,14 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The pins of one data path: maps in the directories of {@link MapSets}, links in {@code links}. A directory with any other
- * content is refused.
+ * The directory in which one data path is pinned. It contains the map directories of {@link MapSets}, and the BPF links
+ * in {@code links}. A directory with any other content is refused.
  */
 public final class PinDirectory {
 
     private static final String LINKS = "links";
 
-    /** The marker for TC filters. It is named like a link, with a hook name that no version uses. */
+    /** The name of the marker that shows that TC filters are attached. It has the format of a link's name. */
     private static final String FILTERS = "tc-filters@clsact";
 
     private final Path root;
@@ -38,15 +38,15 @@ public final class PinDirectory {
         return root;
     }
 
-    /** Whether a data path is attached to any interface, by the same test as {@code weir-ready}. */
+    /** Whether a data path is attached to any interface. The script {@code weir-ready} makes the same test. */
     public boolean hasLinks() {
         String[] links = root.resolve(LINKS).toFile().list((_, name) -> name.contains("@"));
         return links != null && links.length > 0;
     }
 
     /**
-     * Creates the directories. Any user can create directories in a BPF file system, so a directory owned by another
-     * user is refused. Other users can only list the links, which {@code weir-ready} needs.
+     * Creates the directories. A directory that another user owns is refused, because any user can create directories
+     * in a BPF file system. Other users may only list {@code links}, which the script {@code weir-ready} needs.
      */
     public void prepare() {
         requireUsable();
@@ -99,8 +99,7 @@ public final class PinDirectory {
                 OwnFiles.close(entry);
                 OwnFiles.require(entry);
             }
-            // The kernel adds maps.debug and progs.debug to the root of a BPF file system. No other name can have a
-            // dot.
+            // Ignore names with a dot: only the kernel can create them (maps.debug and progs.debug).
             if (!ours && !name.contains(".")) {
                 throw new DataplaneException(
                         "the pin path " + root + " holds '" + name + "', which is not ours: set another :pin-path", 0);
@@ -117,8 +116,8 @@ public final class PinDirectory {
     }
 
     /**
-     * Creates or removes the marker for TC filters, an empty directory among the links. Filters cannot be pinned, and
-     * the marker lets scripts such as {@code weir-ready} detect an attached data path on every kernel.
+     * Creates or removes an empty directory in {@code links} that shows that TC filters are attached. Filters cannot be
+     * pinned, so scripts such as {@code weir-ready} need this marker to detect an attached data path.
      */
     public void markFilters(boolean areAttached) {
         Path mark = root.resolve(LINKS).resolve(FILTERS);
@@ -140,7 +139,6 @@ public final class PinDirectory {
         return links;
     }
 
-    /** Removes a directory with the pins in it. */
     static void removeDirectory(Path directory) {
         children(directory).forEach(PinDirectory::remove);
         remove(directory);
@@ -177,23 +175,23 @@ public final class PinDirectory {
     }
 
     /**
-     * Whether this user may remove the pin path. Root may have created it for the service user, in a directory that
-     * only root can write.
+     * Whether this user may remove the pin path. A service user may not if root created the pin path in a directory
+     * that only root can write.
      */
     private boolean isRemovable() {
         Path parent = root.getParent();
         return parent != null && Files.isWritable(parent);
     }
 
-    /** Whether this is the root of the file system, which cannot be removed. */
+    /** Whether the pin path is the mount point of the BPF file system, which cannot be removed. */
     private boolean isMountPoint() {
         Path parent = root.getParent();
         return parent == null || !Pins.isBpfFileSystem(parent);
     }
 
     /**
-     * Detaches a pinned link and removes its pin, if there is one. Removing only the pin is not enough: the kernel would detach
-     * the program some time later.
+     * Detaches a pinned link and removes its pin, if there is one. If only the pin were removed, the kernel would
+     * detach the program asynchronously, some time later.
      */
     public static void detachLink(Path link) {
         if (!Files.exists(link)) {
@@ -209,7 +207,7 @@ public final class PinDirectory {
         remove(link);
     }
 
-    /** Replaces an existing pin of the new name. */
+    /** Renames a pin, replacing any pin that already has the new name. */
     public static void rename(Path pin, Path now) {
         try {
             Files.move(pin, now, StandardCopyOption.ATOMIC_MOVE);
@@ -230,7 +228,7 @@ public final class PinDirectory {
         return String.valueOf(path.getFileName());
     }
 
-    /** The usual cause is that root created the directory and Weir now runs as a service user. */
+    /** Explains a permission error. Usually root created the directory, and Weir now runs as a service user. */
     private static String notReadable(Path directory) {
         boolean isPart = MapSets.isSet(directory) || name(directory).equals(LINKS);
         Path dataPath = isPart ? directory.resolve("..").normalize() : directory;

@@ -10,13 +10,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Finds out which interfaces accept frames redirected by XDP. Other interfaces drop them silently, so this must be
- * known in advance. Kernels report it since 6.3. For older kernels there is a list of drivers, most of which accept
- * frames only while an XDP program is attached to them.
+ * Finds out which interfaces accept frames redirected by XDP. This must be known in advance, because other interfaces
+ * drop such frames silently. Linux 6.3 and later report this feature. For older kernels, this class has a list of
+ * drivers, most of which accept redirected frames only while they run an XDP program.
  */
 final class RedirectSupport {
 
-    /** Drivers with {@code ndo_xdp_xmit} in 6.1. */
+    /** The drivers that implement {@code ndo_xdp_xmit} in Linux 6.1. */
     private static final Set<String> DRIVERS = Set.of(
             "virtio_net",
             "igb",
@@ -41,8 +41,8 @@ final class RedirectSupport {
             "cpsw");
 
     /**
-     * A tun device accepts frames without an XDP program. A veth is not listed: it needs XDP or GRO on its peer, which
-     * cannot be queried.
+     * The tun driver accepts redirected frames even without an XDP program. The veth driver is treated as unsupported,
+     * because it needs XDP or GRO on the peer interface, and that cannot be queried.
      */
     private static final String TUN = "tun";
 

@@ -11,7 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds how this host itself reaches targets, in the network namespace of the calling thread. */
+/** Looks up this host's routes to targets, in the network namespace of the calling thread. */
 public final class RoutesToTargets implements AutoCloseable {
 
     private final RoutingTable table = new RoutingTable();
@@ -33,7 +33,7 @@ public final class RoutesToTargets implements AutoCloseable {
         }
     }
 
-    /** Empty if there is no route, or if the target is on this host. */
+    /** Returns the route to a target; empty if there is none, or if the target is on this host. */
     public Optional<Route> to(Endpoint target) {
         IpAddress address = target.address();
         int zone = target.zone()

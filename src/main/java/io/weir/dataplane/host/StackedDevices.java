@@ -13,9 +13,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Changes the kernel settings of devices stacked on attached interfaces, such as macvlans, VLANs and bridges. Packets
- * that the data path passes to the kernel arrive on those devices, so their settings apply. The devices come and go:
- * keepalived creates its macvlans at each start.
+ * Sets the sysctls of devices that are stacked on attached interfaces, such as macvlans, VLANs and bridges. Their
+ * sysctls matter because packets that the data path passes to the kernel arrive on these devices. The devices can
+ * appear at any time: keepalived creates its macvlans at each start.
  */
 public final class StackedDevices {
 
@@ -29,7 +29,7 @@ public final class StackedDevices {
 
     private final Sysctls sysctls;
 
-    /** Each device is prepared only once. As on a NIC, forwarding is not enabled again if an operator disables it. */
+    /** The devices whose sysctls were set. They are set only once, so that an operator's later change is kept. */
     private Set<Prepared> prepared = Set.of();
 
     private record Prepared(int index, boolean forwards, boolean ipv6, boolean localnet) {}
@@ -38,7 +38,7 @@ public final class StackedDevices {
         this.sysctls = sysctls;
     }
 
-    /** @return the changed settings, one line each */
+    /** @return one message for each sysctl that was changed */
     public List<String> prepare(Set<String> attached, boolean forwards, boolean ipv6, boolean localnet) {
         List<String> changes = new ArrayList<>();
         Set<Prepared> present = new HashSet<>();
@@ -61,8 +61,8 @@ public final class StackedDevices {
     }
 
     /**
-     * Restores {@code route_localnet} on the VRRP devices above an interface. Call it before detaching from the
-     * interface.
+     * Restores {@code route_localnet} on keepalived's macvlans above an interface. Call this before detaching the data
+     * path from the interface.
      */
     public List<String> closeLocalnet(String name) {
         return above(Set.of(name))
@@ -77,15 +77,15 @@ public final class StackedDevices {
     }
 
     /**
-     * Only keepalived's macvlans get {@code route_localnet}. They are in private mode, so all their packets have passed
-     * the data path, which drops spoofed ones. A bridge has other ports, and other macvlans receive packets from their
-     * siblings.
+     * Whether the device is a macvlan of keepalived. Only these devices may get {@code route_localnet}: they are in
+     * private mode, so all their packets have passed the data path, which drops spoofed ones. A bridge also receives
+     * packets from its other ports, and other macvlans receive packets from their siblings.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);
     }
 
-    /** Applies a change, unless the device was deleted or has no IPv6. */
+    /** Changes a sysctl of the device. Ignores the error if the device was deleted or has no IPv6. */
     private static List<String> set(NetworkLink device, Supplier<List<String>> change) {
         try {
             return change.get();

@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The kernel settings that the data path needs. They are restored on detach, unless another data path still needs them. BPF
- * programs can use the routing table only for interfaces with forwarding enabled, and 127.0.0.0/8 can be reached from outside
- * only with {@code route_localnet}.
+ * Changes the sysctls that the data path needs, and restores them on detach unless another data path still needs them.
+ * BPF programs can use the routing table only for interfaces with forwarding enabled, and 127.0.0.0/8 can be reached
+ * from outside only with {@code route_localnet}.
  */
 public final class Sysctls {
 
@@ -30,10 +30,10 @@ public final class Sysctls {
     private static final String RESERVED_PORTS = "ipv4/ip_local_reserved_ports";
     private static final Path ROOT = Path.of("/proc/sys/net");
 
-    /** The read buffer's size, which is enough for a list that reserves every second port. */
+    /** The size of the read buffer: enough for an ip_local_reserved_ports value that lists every second port. */
     private static final int LONGEST = 200_000;
 
-    /** All settings that Weir changes. */
+    /** Matches the paths of all sysctls that Weir may change. */
     private static final Pattern KNOWN =
             Pattern.compile("ipv[46]/conf/" + HostRecord.INTERFACE + "/forwarding|ipv4/conf/" + HostRecord.INTERFACE
                     + "/(route_localnet|arp_announce)|ipv4/conf/" + LOOPBACK + "/accept_local");
@@ -44,15 +44,14 @@ public final class Sysctls {
         this.record = record;
     }
 
-    /** Enables forwarding of IPv4 packets from this interface. */
     public List<String> forwardIpv4(String interfaceName) {
         return set(List.of("ipv4/conf/" + interfaceName + "/forwarding"));
     }
 
     /**
-     * Enables forwarding of IPv6 packets from this interface. The kernel forwards only if {@code all} is set. Writing
-     * that setting changes every interface, so the previous value of each is recorded. A forwarding interface ignores
-     * router advertisements unless {@code accept_ra} is 2.
+     * Enables IPv6 forwarding on this interface. The kernel also requires {@code conf/all/forwarding}. Writing that
+     * sysctl changes every interface, so the previous value of each is recorded. Note that a forwarding interface
+     * ignores router advertisements unless {@code accept_ra} is 2.
      */
     public List<String> forwardIpv6(String interfaceName) {
         if (!Files.isDirectory(ROOT.resolve("ipv6"))) {
@@ -69,7 +68,7 @@ public final class Sysctls {
         });
     }
 
-    /** The former values of all interfaces. */
+    /** Reads the IPv6 forwarding sysctl of every interface, so that the values can be restored later. */
     private static List<HostRecord.Entry> ipv6Interfaces() {
         List<HostRecord.Entry> before = new ArrayList<>();
         before.add(entry(ALL_IPV6));
@@ -85,7 +84,8 @@ public final class Sysctls {
     }
 
     /**
-     * The values from before another data path changed {@code all}. The last data path to be detached restores them.
+     * Returns the original IPv6 sysctl values that other data paths have recorded. Every data path keeps a copy,
+     * because the last one to be detached restores them.
      */
     private List<HostRecord.Entry> inherited() {
         return record.others().stream()
@@ -105,8 +105,8 @@ public final class Sysctls {
     }
 
     /**
-     * Restores {@code route_localnet}. Call it before detaching, because the data path is what blocks outside packets
-     * to loopback addresses.
+     * Restores {@code route_localnet}. Call this before detaching the data path, because only the data path blocks
+     * outside packets to loopback addresses.
      *
      * @param interfaceName the interface, or empty for all interfaces
      */
@@ -133,8 +133,8 @@ public final class Sysctls {
     }
 
     /**
-     * Creates an interface with forwarding enabled. IPv6 forwarding is inherited from the default, because enabling it
-     * afterwards would make the kernel drop the advertised default routes of all interfaces.
+     * Creates an interface with forwarding enabled. The interface inherits IPv6 forwarding from {@code conf/default},
+     * because enabling it afterwards would make the kernel drop all default routes learned from router advertisements.
      */
     static void createForwarding(String interfaceName, Runnable create) {
         HostLock.holding(() -> {
@@ -151,13 +151,13 @@ public final class Sysctls {
         });
     }
 
-    /** The ports from which the kernel chooses for this host's own connections, in both families. */
+    /** Returns the range of ephemeral ports, which applies to both IPv4 and IPv6. */
     public static PortRange localPorts() {
         String[] ends = read("ipv4/ip_local_port_range").split("\\s+");
         return new PortRange(Integer.parseInt(ends[0]), Integer.parseInt(ends[1]));
     }
 
-    /** Keeps the kernel from choosing these ports for this host's own connections. */
+    /** Reserves these ports, so that the kernel does not use them as ephemeral ports. */
     public List<String> reservePorts(PortRange ports) {
         return HostLock.holding(() -> {
             String before = read(RESERVED_PORTS);
@@ -174,7 +174,6 @@ public final class Sysctls {
         });
     }
 
-    /** Undoes {@link #reservePorts}. */
     public List<String> releasePorts() {
         return record.has(KIND, RESERVED_PORTS)
                 ? restore(entry -> entry.subject().equals(RESERVED_PORTS))
@@ -242,7 +241,10 @@ public final class Sysctls {
         return changed;
     }
 
-    /** Another data path may have changed a setting first, and may be detached before this one. */
+    /**
+     * If another data path has changed the sysctl, copies the original value from that data path's record, because this
+     * data path may be the last to be detached.
+     */
     private void inherit(String path) {
         record.others().stream()
                 .flatMap(other -> other.find(KIND, path).stream())
@@ -259,7 +261,7 @@ public final class Sysctls {
     }
 
     private static String read(String path) {
-        // The kernel returns a setting only on the first read, and the first read of Files.readString is one byte long.
+        // Use one large read. A sysctl returns data only on the first read, and Files.readString reads one byte first.
         try (InputStream setting = Files.newInputStream(ROOT.resolve(path))) {
             byte[] text = new byte[LONGEST];
             return new String(text, 0, Math.max(0, setting.read(text)), StandardCharsets.US_ASCII).strip();
@@ -270,7 +272,8 @@ public final class Sysctls {
 
     private static void write(String path, String value) {
         try {
-            Files.writeString(ROOT.resolve(path), value + "\n"); // the newline makes an empty value a real write
+            // Add a newline, because the kernel would ignore a write of zero bytes.
+            Files.writeString(ROOT.resolve(path), value + "\n");
         } catch (IOException failed) {
             throw refused(path, failed);
         }

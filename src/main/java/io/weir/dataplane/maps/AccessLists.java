@@ -62,7 +62,7 @@ final class AccessLists {
     }
 
     /**
-     * Removes all lists except the given ones.
+     * Removes all access lists except the given ones.
      *
      * @param isComplete whether this process knows every list in the map; if not, the map is always scanned
      */

@@ -44,14 +44,12 @@ public final class BpfObjects implements AutoCloseable {
     public static final String HELLO = "weir_hello";
     public static final String TICK = "weir_tick";
 
-    /** This object's maps are large, so they are created only when one of its programs is requested. */
+    /** The BPF object for SNI routing. Its maps are large, so they are created only when a program needs them. */
     private static final String HELLO_OBJECT = "weir_hello";
 
     private static final String XDP_OBJECT = "weir_xdp";
 
-    /**
-     * The objects whose programs are loaded on demand. A host needs few or none of them, and verifying each is slow.
-     */
+    /** The BPF objects whose programs are loaded on demand, because verifying is slow and a host needs few of them. */
     private static final Set<String> ON_DEMAND = Set.of(XDP_OBJECT, HELLO_OBJECT);
 
     private static final Map<String, List<String>> PROGRAMS = Map.of(
@@ -130,7 +128,7 @@ public final class BpfObjects implements AutoCloseable {
                 .toList();
     }
 
-    /** Returns the map with this name. It is closed with this object. */
+    /** Returns the map with this name. The caller must not close the map. */
     public BpfMap map(String name) {
         BpfMap map = maps.get(name);
         if (map == null) {
@@ -139,13 +137,13 @@ public final class BpfObjects implements AutoCloseable {
         return map;
     }
 
-    /** All maps by name. Closed with this object. */
+    /** Returns all maps by name. The caller must not close the maps. */
     public Map<String, BpfMap> maps() {
         return Map.copyOf(maps);
     }
 
     /**
-     * Returns the program with this name, and loads it if necessary. It is closed with this object.
+     * Returns the program with this name, and loads it if necessary. The caller must not close the program.
      *
      * @throws KernelException with the verifier's log if the kernel refuses the program
      * @throws IllegalStateException if this object is closed, because the program would get new, empty maps
@@ -198,7 +196,8 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Starts the expiry timer. Call it after every load, because a running timer keeps the old program.
+     * Starts the BPF timer that removes expired flows. Call this after every load, because a running timer keeps
+     * calling the old program.
      *
      * @throws KernelException if the timer cannot be started
      */
@@ -210,7 +209,7 @@ public final class BpfObjects implements AutoCloseable {
         return PROGRAMS.getOrDefault(object, List.of());
     }
 
-    /** Creates the object's missing maps. Its programs are loaded separately and share these maps. */
+    /** Creates the maps of a BPF object that do not exist yet. The object's programs are loaded later. */
     private void makeMaps(String object) {
         List<Btf.MapDeclaration> declared = declarations.computeIfAbsent(object, _ -> {
             Btf types = Btf.ofObject(Objects.requireNonNull(files.elf().get(object)));
@@ -230,8 +229,8 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Loads an object with at most one of its programs. {@code take} extracts the handles to keep before the object is
-     * closed.
+     * Loads a BPF object with at most one of its programs. {@code take} extracts the handles that the caller needs,
+     * before the object is closed.
      */
     private <T> T load(String name, Optional<String> wanted, Function<BpfObject, T> take) {
         byte[] elf = Objects.requireNonNull(files.elf().get(name));
@@ -241,7 +240,7 @@ public final class BpfObjects implements AutoCloseable {
             if (refused.errno() != Errno.EINVAL || !name.equals(XDP_OBJECT)) {
                 throw refused;
             }
-            // Kernels before 5.18 have no multi-buffer packets and refuse their flag.
+            // Kernels before 5.18 refuse the flag for multi-buffer XDP, so retry without the flag.
             return load(name, BpfObject.withoutFragments(elf), wanted, take);
         }
     }

@@ -13,11 +13,12 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 
-/** The map {@code checks}, see {@code bpf/output/check.h}. Thread-safe. */
+/** Routes health checks for direct server return through the map {@code checks}. Thread-safe. */
 public record CheckTable(BpfMap checks) {
 
     /**
-     * Makes the next connection from this local port reach the target the way a client's packets to the VIP would.
+     * Makes the data path deliver the next connection from this local port to the VIP on the target, as it delivers a
+     * client's connection. See {@code bpf/output/check.h}.
      *
      * @param client the address that the target replies to, if the target and the VIP have different address families
      */

@@ -17,7 +17,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** All maps that the engine's thread writes, read and written as an {@link Image}. */
+/** The maps that hold the configuration. An {@link Image} is their content as Java objects. */
 public final class ConfigTables implements AutoCloseable {
 
     private final TargetTable targets;
@@ -43,7 +43,7 @@ public final class ConfigTables implements AutoCloseable {
         this(maps, Set::of);
     }
 
-    /** @param sourcesOfFlows supplies the numbers of the source addresses that flows use */
+    /** @param sourcesOfFlows supplies the keys in the map {@code sources} that existing flows use */
     public ConfigTables(Function<String, BpfMap> maps, Supplier<Set<Integer>> sourcesOfFlows) {
         this.sources = new SourceTable(maps, () -> usedSources(sourcesOfFlows.get()));
         this.targets = new TargetTable(maps);
@@ -64,8 +64,8 @@ public final class ConfigTables implements AutoCloseable {
     }
 
     /**
-     * Writes the derived data: the targets' addresses, and the VIP filter unless an earlier process has written it.
-     * Only the process that owns the maps may call this.
+     * Writes the data that is derived from other maps: the targets' addresses, and the VIP filter unless an earlier
+     * process has written it. Only the process that owns the maps may call this.
      *
      * @param addFlows adds the VIPs of existing flows to a new filter, because flows outlive their listeners
      */
@@ -85,7 +85,7 @@ public final class ConfigTables implements AutoCloseable {
         }
     }
 
-    /** Removes unused access lists and proxy options. Call it after the writes of a change. */
+    /** Removes unused access lists and proxy options. Call this after a configuration change is fully written. */
     public void tidy() {
         if (mayHaveUnused && (access.hasAny() || proxies.hasAny())) {
             removeUnused(true);

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  */
 final class ConnectionTable {
 
-    /** The number of removals that triggers a cleanup. Scanning a full map takes tens of milliseconds. */
+    /** A cleanup runs after this many removals, not after each, because it can take tens of milliseconds. */
     private static final int GONE_BEFORE_A_WALK = 256;
 
     private final BpfMap connections;
@@ -26,7 +26,7 @@ final class ConnectionTable {
     private final Supplier<Set<Integer>> proxies;
     private final Supplier<Set<Integer>> targets;
 
-    /** Starts at 1, because something may have been removed while no process ran. */
+    /** The removals since the last cleanup. Starts at 1, because an earlier process may have left stale counts. */
     private int gone = 1;
 
     /**
@@ -40,7 +40,6 @@ final class ConnectionTable {
         this.targets = targets;
     }
 
-    /** Notes that a proxy or a target was removed. */
     void noteGone() {
         gone++;
         if (gone >= GONE_BEFORE_A_WALK) {
@@ -48,7 +47,7 @@ final class ConnectionTable {
         }
     }
 
-    /** Deletes counts of removed proxies and targets, so that a new target does not inherit them with the index. */
+    /** Deletes the counts of removed proxies and targets, so that a reused index starts at zero. */
     void forgetGone() {
         if (gone == 0) {
             return;
@@ -60,7 +59,7 @@ final class ConnectionTable {
             connections.forEach((key, value) -> {
                 boolean gone = !knownProxies.contains(TargetAbi.ConnectionKey.PROXY.getInt(key))
                         || !knownTargets.contains(TargetAbi.ConnectionKey.TARGET.getInt(key));
-                // Keep the entry while it has connections, because their ends are counted in it.
+                // Keep an entry that still has connections, because the data path decrements it when they end.
                 if (gone
                         && Counters.sum(connections, value, TargetAbi.ConnectionCounts.ACTIVE, 0) <= 0
                         && Counters.sum(connections, value, TargetAbi.ConnectionCounts.OPEN, 0) <= 0) {

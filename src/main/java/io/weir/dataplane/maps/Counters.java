@@ -70,10 +70,10 @@ public final class Counters implements DataPathCounts {
         }
     }
 
-    /** The statistics of the expiry timer since its map was created. */
+    /** The counters of the BPF timer that removes expired flows, since its map was created. */
     public record Expiry(long flows, long expired, long slices, long rounds, long halfOpen) {}
 
-    /** Counts the packets that were not simply forwarded. Reasons without packets are absent. */
+    /** Returns how many packets needed special handling, by reason. Reasons with a count of 0 are omitted. */
     public Map<Reason, Long> packetsByReason() {
         Map<Reason, Long> counts = new EnumMap<>(Reason.class);
         BpfMap map = maps.apply(MapShape.VERDICTS);
@@ -131,7 +131,7 @@ public final class Counters implements DataPathCounts {
         return tallies;
     }
 
-    /** The highest proxy number that has connection counts, or 0. */
+    /** Returns the highest proxy number that appears in the map {@code connections}, or 0. */
     public int highestProxy() {
         return connections().keySet().stream().mapToInt(Place::proxy).max().orElse(0);
     }
@@ -156,7 +156,7 @@ public final class Counters implements DataPathCounts {
         return sumOfTarget(index, TargetCounters.ACTIVE);
     }
 
-    /** The number of a target's flows that are not confirmed. */
+    /** Returns the number of half-open flows to a target. */
     public long halfOpen(int index) {
         return sumOfTarget(index, TargetCounters.HALF_OPEN);
     }
@@ -207,7 +207,7 @@ public final class Counters implements DataPathCounts {
         return counts;
     }
 
-    /** {@code count_traffic()} in the BPF code explains why traffic is counted in two maps. */
+    /** Adds up the traffic from two maps. {@code count_traffic()} in the BPF code explains why there are two. */
     @Override
     public Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
         Map<Place, Traffic> traffic = new HashMap<>();
@@ -273,8 +273,8 @@ public final class Counters implements DataPathCounts {
     }
 
     /**
-     * Reads the fill level of the flow table in the units of {@code lb_table_entries}, where a confirmed flow counts as
-     * two entries. The number of half-open flows comes from the last expiry scan and is a few seconds old.
+     * Reads the fill level of the flow table for the metric {@code lb_table_entries}, which counts an established flow
+     * as two entries. The number of half-open flows comes from the last expiry scan, and is a few seconds old.
      */
     @Override
     public Map<String, Table> tables() {
@@ -331,7 +331,7 @@ public final class Counters implements DataPathCounts {
                 .sum();
     }
 
-    /** Counts the records that were dropped by a rate limit ({@code enum budget_number}) or its full ring buffer. */
+    /** Counts the reports of one kind ({@code enum budget_number}) lost to a rate limit or a full ring buffer. */
     public long omitted(int budget) {
         BpfMap map = maps.apply(MapShape.OMITTED);
         return sum(map, map.get(budget));

@@ -9,8 +9,8 @@ import java.security.SecureRandom;
 import java.util.Optional;
 
 /**
- * The part of the data path that reads hellos for SNI routes, see {@code bpf/sni/bind.h}. It is loaded with the first such route, and
- * stays until the data path is removed.
+ * The part of the data path that reads the TLS ClientHello to choose an SNI route. See {@code bpf/sni/bind.h}. It is
+ * loaded when the first SNI route is added, and stays until the data path is removed.
  */
 public final class DelayedBinding {
 
@@ -21,12 +21,12 @@ public final class DelayedBinding {
     private DelayedBinding() {}
 
     /**
-     * Loads the program with its maps, and enables the tail call to it. An existing secret is kept, because clients
-     * hold SYN cookies made with it.
+     * Loads the SNI program with its maps, and enables the tail call to it. An existing SYN cookie secret is kept,
+     * because clients may hold cookies that were made with it.
      *
-     * <p>If the kernel refuses the program, packets for it are dropped, so that no client reaches the targets of
-     * another name. The program of an earlier version cannot be kept, because the layout of the scratch memory may have
-     * changed.
+     * <p>If the kernel refuses the program, packets that need SNI routing are dropped, so that no client reaches the
+     * wrong targets. The program of an earlier version cannot be kept as a fallback, because the layout of the shared
+     * scratch memory may have changed.
      *
      * @return the reason if the kernel refuses the program
      * @throws io.weir.linux.KernelException if loading fails for another reason
@@ -49,7 +49,7 @@ public final class DelayedBinding {
         return refusal;
     }
 
-    /** @param interfaceIndex the interface that loops the tick packet, or 0 if there is none */
+    /** Sets the veth interface through which the SNI timer packet circulates; 0 means none. */
     public static void writeTickInterface(BpfObjects objects, int interfaceIndex) {
         BpfMap map = objects.map(MapShape.HELLO_STATE);
         MemorySegment state = map.get(0);

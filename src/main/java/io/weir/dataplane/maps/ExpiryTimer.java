@@ -7,23 +7,23 @@ import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
 
 /**
- * Starts the expiry timer in the kernel. The BPF program that starts it cannot block, so it fails if memory is not
- * immediately available or the timer is running on another CPU. These temporary errors are retried.
+ * Starts the BPF timer that removes expired flows. The program that starts the timer cannot block, so it fails if
+ * memory is not immediately available or the timer is running on another CPU. These temporary errors are retried.
  */
 final class ExpiryTimer {
 
     private static final Set<Integer> TEMPORARY = Set.of(Errno.EAGAIN, Errno.ENOMEM, Errno.EBUSY);
     private static final long FIRST_PAUSE_NANOS = 1_000_000L;
 
-    /** Each pause is twice as long as the previous one: two seconds in total. */
+    /** The pause between attempts doubles each time, so all attempts together take two seconds. */
     static final int ATTEMPTS = 12;
 
     private ExpiryTimer() {}
 
     /**
-     * Arms the timer.
+     * Arms the timer, and retries after temporary errors.
      *
-     * @param arm runs the program and returns its errno, 0 if the timer runs
+     * @param arm runs the BPF program that arms the timer, and returns 0 or an errno
      * @param pause waits for a number of nanoseconds
      * @throws KernelException with the last errno
      */

@@ -16,15 +16,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The maps {@code target_hosts} and {@code client_links}: the protected target addresses, and the client-facing
- * interfaces on which they are blocked.
+ * The maps that stop clients from reaching targets directly: {@code target_hosts} has the targets' addresses, and
+ * {@code client_links} has the interfaces on which packets to these addresses are dropped.
  */
 public final class GuardTables {
 
     private final BpfMap hosts;
     private final BpfMap links;
 
-    /** The address of each target, by index. */
     private final Map<Integer, IpAddress> targets = new HashMap<>();
 
     /** The number of targets that use each address. */
@@ -35,7 +34,7 @@ public final class GuardTables {
         this.links = links;
     }
 
-    /** Takes over the targets of an earlier process. */
+    /** Makes the map match the targets that an earlier process left in the data path. */
     void begin(Map<Integer, Endpoint> known) {
         known.forEach(this::put);
         Set<IpAddress> present = hosts();
@@ -43,7 +42,7 @@ public final class GuardTables {
         delete(present);
     }
 
-    /** Writes the map before updating the fields, so that the call can be retried after a kernel error. */
+    /** Updates the BPF map before the Java fields, so that the call can be retried after a kernel error. */
     void put(int index, Endpoint endpoint) {
         IpAddress address = endpoint.address();
         if (address.equals(targets.get(index))) {

@@ -42,7 +42,7 @@ public final class HostTables {
     private final BpfMap addresses;
     private final BpfMap settings;
 
-    /** @param until the end of the suspension, by {@link System#nanoTime} */
+    /** A suspension of XDP redirects to a NIC. {@code until} is its end, as a {@link System#nanoTime} value. */
     private record Refusal(long until, int times) {}
 
     public HostTables(Function<String, BpfMap> maps) {
@@ -67,7 +67,6 @@ public final class HostTables {
         writeAddresses();
     }
 
-    /** Stops XDP redirects to an interface. */
     public void stopRedirects(String name) {
         HostLinks host = HostLinks.read();
         host.named(name)
@@ -89,7 +88,7 @@ public final class HostTables {
         replace(links, wanted);
     }
 
-    /** Returns the value to write and remembers it for {@link #isRefusing}. */
+    /** Builds an interface's map value, and remembers its flags for {@link #isRefusing}. */
     private MemorySegment linkValue(HostLinks host, NetworkLink link, int flags) {
         MemorySegment value = Link.LAYOUT.allocate();
         written.put(link.index(), flags);
@@ -98,7 +97,10 @@ public final class HostTables {
         return value;
     }
 
-    /** Whether redirects to the NIC are suspended. {@code weir_lost} reports a refusal by clearing the NIC's flag. */
+    /**
+     * Whether XDP redirects to the NIC are suspended. The BPF program {@code weir_lost} clears LINK_REDIRECT in the map
+     * when the NIC refuses a frame.
+     */
     private boolean isRefusing(int index) {
         long now = System.nanoTime();
         boolean hadFlag = (written.getOrDefault(index, 0) & NodeAbi.LINK_REDIRECT) != 0;
@@ -111,13 +113,13 @@ public final class HostTables {
         return refusals.containsKey(index) && now - refusals.get(index).until() < 0;
     }
 
-    /** Frames for a bond arrive at its members. */
+    /** Whether Weir's XDP program runs on the interface, either directly or through the interface's bond. */
     private static boolean isOurs(HostLinks host, NetworkLink link, Set<String> ours) {
         NetworkLink owner = host.links().getOrDefault(host.bond(link), link);
         return ours.contains(owner.name());
     }
 
-    /** Interfaces with our XDP program get the first slots. */
+    /** Writes the local MAC addresses. If interfaces share a cache slot, one with Weir's XDP program wins. */
     private void writeLocalMacs(HostLinks host, Set<String> ours) {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
         long[] slots = new long[NodeAbi.Settings.LOCAL_MACS.count()];
@@ -133,7 +135,7 @@ public final class HostTables {
                 slots[slot] = NodeAbi.localMacKey(link.index(), link.mac());
             }
             boolean isSpecial = host.bond(link) != 0 || (host.flags(link) & NodeAbi.LINK_UNTAGS) != 0;
-            special |= isSpecial ? 1 << link.index() : 0; // Java shifts modulo 32
+            special |= isSpecial ? 1 << link.index() : 0; // sets bit (index % 32)
         }
         replace(localMacs, wanted);
         try (SettingsTable table = new SettingsTable(settings)) {
@@ -171,7 +173,7 @@ public final class HostTables {
         replace(map, wanted);
     }
 
-    /** Writes the new entries before deleting the old ones, so that no lookup fails in between. */
+    /** Replaces a map's content. Writes the new entries before deleting old ones, so that no lookup fails. */
     private static void replace(BpfMap map, Map<ByteBuffer, byte[]> wanted) {
         List<ByteBuffer> gone = new ArrayList<>();
         map.forEach((key, _) -> {

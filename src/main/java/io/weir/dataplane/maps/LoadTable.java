@@ -9,9 +9,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * The map {@code loads}. It is memory-mapped, so that a limit can be written without overwriting the adjacent counts.
- */
+/** The targets' connection counts and limits. The map is mmapped, so that writing a limit keeps the count. */
 public final class LoadTable implements TargetLoads, AutoCloseable {
     private final MappedArray loads;
     private Set<Integer> limited = Set.of();

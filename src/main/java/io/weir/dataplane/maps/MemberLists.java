@@ -9,19 +9,19 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The map {@code members}, see {@code bpf/select/members.h}. The list for a Maglev table has two counts, then the
- * active targets, then the draining targets that keep their UDP flows. If there is room, the weights of the active
- * targets follow.
+ * The map {@code members}, which lists the targets of each Maglev table. See {@code bpf/select/members.h}. A list has
+ * two counts, then the active targets, then the draining targets that keep their UDP flows. If there is room, the
+ * weights of the active targets follow.
  */
 final class MemberLists implements AutoCloseable {
 
-    /** A list has one entry for every 16 slots of its table. */
+    /** The list of targets has room for one entry per 16 slots of its Maglev table. */
     private static final int SHARE = 16;
 
-    /** Smaller tables have no list, because the data path scans them directly. */
+    /** A Maglev table with fewer slots than this has no list of targets, because the data path scans it directly. */
     private static final int LEAST = 4 * SHARE;
 
-    /** Replaces the number of targets if they do not fit into the list. */
+    /** Stored in place of the target count if the targets do not fit into the list. */
     private static final int UNLISTED = 0xffff;
 
     private final MappedArray members;
@@ -30,7 +30,7 @@ final class MemberLists implements AutoCloseable {
         this.members = members;
     }
 
-    /** Writes the list of a table. Call it before a group uses the table. */
+    /** Writes the list of targets for a Maglev table. Call this before a group starts using the table. */
     void put(Image.Slice slice, Image.Slots contents) {
         if (slice.size() < LEAST) {
             return;
@@ -58,7 +58,7 @@ final class MemberLists implements AutoCloseable {
         }
     }
 
-    /** Returns each target's number of slots, scaled to 16 bits. */
+    /** Returns each target's number of slots in the Maglev table, scaled to 16 bits. */
     private static short[] weights(BitSet targets, int[] slots) {
         int divisor = Math.ceilDiv(Arrays.stream(slots).max().orElseThrow(), UNLISTED);
         ShortBuffer weights = ShortBuffer.allocate(targets.cardinality());
@@ -66,7 +66,7 @@ final class MemberLists implements AutoCloseable {
         return weights.array();
     }
 
-    /** Returns the draining targets of a table, which have no slots. */
+    /** Returns the draining targets of a Maglev table. They are in its list of targets, but have no slots. */
     List<Integer> staying(Image.Slice slice) {
         if (slice.size() < LEAST || read(first(slice)) == UNLISTED) {
             return List.of();

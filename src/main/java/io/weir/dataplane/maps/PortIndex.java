@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The index of source ports, see {@code bpf/flow/port_index.h}. It is created on demand, and replaced only together
- * with the flow table.
+ * The index that finds a full NAT flow by its source port. See {@code bpf/flow/port_index.h}. It is created on demand,
+ * and replaced only together with the flow table.
  */
 public final class PortIndex {
 
@@ -21,7 +21,7 @@ public final class PortIndex {
 
     private PortIndex() {}
 
-    /** Whether these maps have an index. The index is not opened, because that would require {@code CAP_SYS_ADMIN}. */
+    /** Whether the index exists. Does not open the inner map, because that would require {@code CAP_SYS_ADMIN}. */
     public static boolean exists(Map<String, BpfMap> maps) {
         BpfMap holder = maps.get(MapShape.PORT_INDEX);
         try (Arena arena = Arena.ofConfined()) {

@@ -12,10 +12,10 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** The map {@code retiring_links}, which holds {@link io.weir.engine.image.Image.Parameters#retiring}. */
+/** The map {@code retiring_links}: interfaces that stay attached only for connections of removed listeners. */
 final class RetiringTable {
 
-    /** The proxy number of the entry that the data path looks up. */
+    /** Each interface has one entry with this proxy number, which is the only entry that the data path reads. */
     private static final int NO_PROXY = 0;
 
     private final BpfMap map;

@@ -31,13 +31,13 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The maps {@code services}, {@code ranges} and {@code routes}: listeners, and source prefixes of their proxies. */
+/** The maps {@code services} and {@code ranges}, which hold the listeners, and {@code routes} for source routes. */
 final class ServiceTable {
 
-    /** Bits of the scope before a route's own prefix. */
+    /** The number of bits before the client prefix in a route's LPM key. They hold the proxy and address family. */
     private static final int SCOPE_BITS = 32;
 
-    /** Bits of a listener's key before the port. */
+    /** The number of bits before the port in the LPM key of a port range. */
     private static final int RANGE_BITS = Byte.SIZE * ServiceKey.PORT.offset();
 
     private static final int FAMILY_SOURCES = Service.SOURCES.count() / 2;
@@ -102,7 +102,7 @@ final class ServiceTable {
         return found;
     }
 
-    /** The numbers of the source addresses that listeners have. */
+    /** Returns the keys in the map {@code sources} of all source addresses that listeners use. */
     Set<Integer> sourceNumbers() {
         Set<Integer> numbers = new HashSet<>();
         List.of(services, ranges)
@@ -133,7 +133,7 @@ final class ServiceTable {
                         ProxyTable.read(Service.OPTIONS.slice(value, 0))));
     }
 
-    /** Numbers of the proxies that have a listener. */
+    /** Returns the numbers of the proxies that have a listener. */
     Set<Integer> proxies() {
         return services().values().stream().map(Image.Service::proxy).collect(Collectors.toUnmodifiableSet());
     }

@@ -23,12 +23,12 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * The only element of the map {@code settings}, memory-mapped. Each field is written atomically, because packets read
- * it concurrently.
+ * The single struct in the map {@code settings}, memory-mapped. Each field is written atomically, because the BPF
+ * programs read it concurrently.
  */
 public final class SettingsTable implements AutoCloseable {
 
-    /** How long idle flows are remembered while there is room, as RFC 5382 (REQ-5) and RFC 4787 (REQ-5) ask of a NAT. */
+    /** How long an idle flow is kept if the table has room, following REQ-5 of RFC 5382 (TCP) and RFC 4787 (UDP). */
     private static final Duration TCP_RETENTION = Duration.ofMinutes(124);
 
     private static final Duration UDP_RETENTION = Duration.ofMinutes(2);
@@ -42,8 +42,8 @@ public final class SettingsTable implements AutoCloseable {
     /**
      * Writes the settings that the data path needs before its first packet.
      *
-     * @param buckets the flow table's actual number of buckets. If it does not match the sizes, the existing limits are
-     *     kept
+     * @param buckets the flow table's actual number of buckets. If it differs from {@code sizes}, the existing
+     *     connection limits are kept
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(NodeAbi.Settings.HZ, jiffies.hz());
@@ -60,7 +60,6 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.BUCKETS, buckets);
     }
 
-    /** The limit of confirmed flows. */
     public int maxFlows() {
         return (int) read(NodeAbi.Settings.MAX_FLOWS);
     }
@@ -69,7 +68,10 @@ public final class SettingsTable implements AutoCloseable {
         return (int) read(NodeAbi.Settings.HIGH_WATERMARK);
     }
 
-    /** With this many flows, UDP flows are no longer confirmed. At two thirds of it, silent flows are removed early. */
+    /**
+     * Sets the flow count at which new UDP flows are no longer confirmed. At two thirds of this count, flows that are
+     * idle past their timeout are removed early.
+     */
     public void writeHighWatermark(int flows) {
         write(NodeAbi.Settings.HIGH_WATERMARK, flows);
     }
@@ -80,15 +82,15 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Pauses expiry for {@link NodeAbi#EXPIRY_PAUSE_SECONDS}, unless it is resumed earlier. Expiry ignores longer
-     * pauses.
+     * Pauses the removal of expired flows for {@link NodeAbi#EXPIRY_PAUSE_SECONDS}, or until {@link #resumeExpiry}. The
+     * data path would ignore a longer pause.
      *
      * @param now the current time in jiffies
      */
     public void pauseExpiry(long now, Jiffies jiffies) {
         write(
                 NodeAbi.Settings.EXPIRY_PAUSED_UNTIL,
-                now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1 | 1); // never 0
+                now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1 | 1); // 0 would mean "not paused"
     }
 
     /** @param jiffies the time at which tracing stops, or 0 to stop it now */
@@ -96,7 +98,7 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.TRACE_UNTIL, jiffies);
     }
 
-    /** Sets whether the data path writes the events that only replication needs. */
+    /** Sets whether the data path reports the extra flow events that replication to peers needs. */
     public void writeReplicates(boolean replicates) {
         write(NodeAbi.Settings.REPLICATES, replicates ? 1 : 0);
     }
@@ -140,8 +142,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Reads the parameters, except for the guarded and retiring interfaces and the targets' limits, which are in other
-     * maps.
+     * Reads the parameters that are stored in the settings. The guarded interfaces, the retiring interfaces and the
+     * targets' limits are left empty, because they are in other maps.
      */
     public Image.Parameters parameters(Jiffies jiffies) {
         long flags = read(NodeAbi.Settings.FLAGS);
@@ -202,8 +204,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * @param special a bit mask of the interfaces that need a lookup in the map {@code links}
-     * @param slots the cached destination MACs, see {@link io.weir.dataplane.host.HostLinks#localMacs}
+     * @param special a bit mask of the interfaces for which the data path must consult the map {@code links}
+     * @param slots a cache of the map {@code local_macs}, indexed by {@link NodeAbi#localMacSlot}
      */
     void writeLinks(int special, long[] slots) {
         write(NodeAbi.Settings.SPECIAL_INTERFACES, special);
@@ -243,7 +245,7 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.PORT_SHARES, shares);
     }
 
-    /** How many ports this node can give out for one source address and one target. */
+    /** Returns how many source ports this node can allocate for each pair of source address and target. */
     int ownSourcePorts() {
         return (int) (read(NodeAbi.Settings.PORTS_COUNT) / Math.max(1, read(NodeAbi.Settings.PORT_SHARES)));
     }
@@ -252,9 +254,10 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.ROUTE_INTERFACE, interfaceIndex);
     }
 
-    /** An address stays in the filter after its listener or source is removed, because its flows continue. */
+    /** Adds an address to the VIP filter. Addresses are never removed, because flows outlive their listeners. */
     void addToVipFilter(Optional<IpAddress> address) {
-        synchronized (SettingsTable.class) { // replication adds peers' source addresses through another instance
+        // Lock the class, because the replication thread updates the filter through another instance.
+        synchronized (SettingsTable.class) {
             VipFilter filter = vipFilter();
             filter.add(address);
             write(filter);

@@ -10,7 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
 
-/** The memory-mapped maps {@code slots}, {@code members} and {@code groups}. */
+/** The Maglev tables, in the memory-mapped maps {@code slots}, {@code members} and {@code groups}. */
 final class SlotTable implements AutoCloseable {
 
     /** An element of the map holds four slots of two bytes each. */
@@ -41,7 +41,7 @@ final class SlotTable implements AutoCloseable {
         members.put(slice, contents);
     }
 
-    /** One atomic write: a packet sees the old slice or the new one, with all of its slots. */
+    /** Points a group at a Maglev table. The write is atomic, so a packet uses either the old or the new table. */
     void put(Image.GroupKey key, Image.Slice slice) {
         groups.writeLong(index(key), 0, Integer.toUnsignedLong(slice.offset()) | (long) slice.size() << 32);
     }

@@ -13,14 +13,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** The map {@code sni_routes}, and the removal of entries from {@code hello_counts}, which programs fill. */
+/** Writes the map {@code sni_routes}, and deletes the counters of removed proxies from {@code hello_counts}. */
 final class SniTable {
 
     private final BpfMap routes;
     private final BpfMap counts;
     private final Supplier<Set<Integer>> proxies;
 
-    /** True at first, because an earlier process may have died after it removed a listener. */
+    /** Whether counters of removed proxies may exist. True at first, because an earlier process may have crashed. */
     private boolean mayHaveOrphans = true;
 
     /** @param proxies supplies the numbers of the proxies that have a listener */
@@ -53,13 +53,14 @@ final class SniTable {
     }
 
     /**
-     * A change removes all its listeners before their routes, so one cleanup at the next route write covers them all.
+     * Defers the cleanup of counters to the next route write. A configuration change removes all its listeners before
+     * their routes, so one cleanup is enough.
      */
     void noteListenerGone() {
         mayHaveOrphans = true;
     }
 
-    /** Deletes the counts of proxies that have no listener. After a restart, another proxy may get such a number. */
+    /** Deletes the counters of removed proxies, because a restart may give their numbers to other proxies. */
     void forgetOrphans() {
         if (!mayHaveOrphans) {
             return;

@@ -25,12 +25,13 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The map {@code sources}. A flow record has only one byte for its source address, so flows, listeners and targets
- * refer to an address by its number in this map. Numbers differ from node to node. Thread-safe.
+ * The map {@code sources}, which assigns a number to each source address for NAT and tunnels. A flow record has only
+ * one byte for its source address, so flows, listeners and targets store this number. Numbers differ from node to node.
+ * Thread-safe.
  */
 public final class SourceTable {
 
-    /** A number is not reused for this long after it was handed out, because it may not have reached a map yet. */
+    /** An address keeps its number for at least this long, because the caller may not have stored the number yet. */
     private static final long GRACE_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final BpfMap sources;
@@ -52,12 +53,12 @@ public final class SourceTable {
                 address(value).ifPresent(address -> numbers.put(address, key.get(JAVA_INT, 0))));
     }
 
-    /** Creates a table that never reclaims a number, for callers that hand out few or none. */
+    /** Creates a table that never frees an address's number, for callers that add few or no addresses. */
     public SourceTable(Function<String, BpfMap> maps) {
         this(maps, () -> IntStream.range(0, FlowAbi.SOURCE_VIP).boxed().collect(Collectors.toSet()));
     }
 
-    /** Returns a caching lookup from number to address. Use it on one thread and for one walk, because numbers are reused. */
+    /** Returns a caching lookup from number to address. Use it for one scan on one thread: numbers are reused. */
     public static IntFunction<IpAddress> reader(Function<String, BpfMap> maps) {
         Map<Integer, IpAddress> known = new HashMap<>();
         Function<Integer, IpAddress> read = number ->
@@ -72,7 +73,7 @@ public final class SourceTable {
                 : Optional.of(Addresses.read(value, NodeAbi.OwnAddress.ADDRESS, Addresses.family(family)));
     }
 
-    /** @throws DataplaneException if all numbers are in use */
+    /** Returns the address's number, assigning one if necessary. Throws DataplaneException if none is free. */
     public synchronized int number(IpAddress address) {
         Integer number = numbers.get(address);
         if (number == null) {

@@ -43,7 +43,7 @@ public final class TargetTable {
             Target.INTERFACE.set(value, zone(endpoint));
 
             if (Target.FAMILY.get(targets.get(index)) == 0) {
-                // A reused index has no flows, but still the counters of its former target.
+                // Reset the counters, because a removed target may have used this index before.
                 counters.update(number, arena.allocate(counters.valueSize(), 8));
             }
             targets.update(number, value);
@@ -63,9 +63,9 @@ public final class TargetTable {
     }
 
     /**
-     * Stores how this host reaches a target, for flows with source NAT.
+     * Stores the route to a target, for flows with source NAT.
      *
-     * @param source the number of this host's address on the route
+     * @param source the {@link SourceTable} number of this host's address on the route
      * @param networkBits the prefix length of the target's network, or 0 if this host is not in that network
      */
     public void putRoute(int index, int source, int networkBits) {
@@ -83,12 +83,10 @@ public final class TargetTable {
         return numbers;
     }
 
-    /** The endpoint with this index, if there is one. */
     public Optional<Endpoint> at(int index) {
         return endpoint(targets.get(index));
     }
 
-    /** Returns all targets by index. */
     public Map<Integer, Endpoint> read() {
         Map<Integer, Endpoint> found = new HashMap<>();
         targets.forEach((key, value) ->
@@ -96,7 +94,7 @@ public final class TargetTable {
         return found;
     }
 
-    /** Empty if the entry is not in use. */
+    /** Decodes an element of the map {@code targets}. Returns empty if the element is unused. */
     private static Optional<Endpoint> endpoint(MemorySegment value) {
         int family = Target.FAMILY.getInt(value);
         if (family == 0) {

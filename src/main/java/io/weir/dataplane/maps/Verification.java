@@ -6,20 +6,20 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
 /**
- * Loads a program on its own thread. The kernel's verifier runs on the calling thread, so this verifies several
- * programs in parallel.
+ * Loads a BPF program on a separate thread. The kernel's verifier runs on the thread that loads a program, so separate
+ * threads let several programs be verified in parallel.
  */
 final class Verification implements AutoCloseable {
 
     private final CompletableFuture<BpfProgram> loaded;
 
-    /** Uses a new thread, because it inherits the caller's capabilities and a pooled thread may lack them. */
+    /** Starts a new thread, which inherits the caller's Linux capabilities. A pooled thread may lack them. */
     Verification(Supplier<BpfProgram> load) {
         this.loaded = CompletableFuture.supplyAsync(
                 load, Thread.ofPlatform().name("weir-verify").daemon()::start);
     }
 
-    /** Waits for the program, and rethrows any exception from loading it. */
+    /** Waits until the program is loaded, and rethrows any exception from loading it. */
     BpfProgram program() {
         try {
             return loaded.join();
@@ -28,7 +28,7 @@ final class Verification implements AutoCloseable {
         }
     }
 
-    /** Waits for the thread first, because it uses map descriptors that are closed next. */
+    /** Waits until loading has finished, because it uses map descriptors that the caller closes next. */
     @Override
     public void close() {
         if (loaded.handle((_, failed) -> failed == null).join()) {

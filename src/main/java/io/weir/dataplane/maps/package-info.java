@@ -1,5 +1,5 @@
 /**
- * Loads the programs with their maps. Writes the engine's image and the host's addresses to the maps, and reads the
+ * Loads the BPF programs with their maps. Writes the configuration and the host's addresses to the maps, and reads the
  * counters. Does not deal with individual flows or hooks.
  */
 package io.weir.dataplane.maps;

@@ -10,17 +10,17 @@ import io.weir.dataplane.flows.FlowCommandCodec;
 import io.weir.model.Flow;
 
 /**
- * A flow read from an earlier data path. States and flags have the same numbers in all versions.
+ * A flow read from the maps of an earlier process. States and flags have the same values in all versions.
  *
  * @param protocol the IP protocol number
  * @param flags the bits of {@code enum flow_flag}
- * @param answered the field {@code answered} of {@code struct flow}, for a half-open flow
+ * @param answered the ANSWERED_* bits of a half-open flow
  * @param proxy the proxy's number
  * @param index the target's index
  * @param acknowledgment the field {@code acknowledgment} of {@code struct flow}
- * @param scales the window scales of a spliced flow, otherwise 0
+ * @param scales the TCP window scales of an SNI-routed flow, otherwise 0
  * @param seen the time of the last packet, in jiffies
- * @param created the time when the flow was confirmed, or began if it is half-open, in jiffies
+ * @param created the time when the flow was established, in jiffies; for a half-open flow, when it began
  */
 public record EarlierFlow(
         Flow.Peer client,
@@ -39,7 +39,10 @@ public record EarlierFlow(
         Flow.Totals totals,
         Translation translation) {
 
-    /** The fields of {@code struct flow} for modes other than NAT. The map of source addresses is copied, so numbers keep their meaning. */
+    /**
+     * The fields of {@code struct flow} for full NAT, direct server return and the PROXY protocol. The number of the
+     * source address stays valid after a migration, because the map of source addresses is copied too.
+     */
     public record Translation(int mode, int source, int sourcePort, long firstSequence, int tunnel) {
 
         public static final Translation NONE = new Translation(FlowAbi.MODE_NAT, FlowAbi.SOURCE_NONE, 0, 0, 0);
@@ -57,7 +60,7 @@ public record EarlierFlow(
     public static final Flow.Totals UNCOUNTED = new Flow.Totals(0, 0, 0, 0);
 
     /**
-     * Writes the command that makes the new data path adopt this flow.
+     * Writes the command that inserts this flow into the new flow table.
      *
      * @param as the state to give the flow
      * @param now the current time in jiffies

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 /** The flows in the maps of an earlier data path. */
 interface EarlierFlows {
 
-    /** For an earlier data path whose flow table is reused, so that there is nothing to copy. */
+    /** A reader without flows, used when the earlier flow table is reused and nothing needs copying. */
     EarlierFlows NONE = new EarlierFlows() {
         @Override
         public void each(Consumer<EarlierFlow> consumer) {}
@@ -19,13 +19,13 @@ interface EarlierFlows {
         }
     };
 
-    /** Visits all flows except shadows, in any state. */
+    /** Visits the flows in all states, except for flows replicated from peers. */
     void each(Consumer<EarlierFlow> consumer);
 
-    /** Whether a confirmed flow still exists. Returns true if that cannot be determined. */
+    /** Whether the earlier maps still contain an established flow. Returns true if that cannot be determined. */
     boolean has(Flow.Peer client, Flow.Peer vip, int protocol);
 
-    /** Chooses the reader by the names of the maps. */
+    /** Chooses the reader for the version that created these maps, which is recognised by the maps' names. */
     static EarlierFlows in(MapSets.Opened source) {
         return source.maps().containsKey(MapShape.FLOWS) ? RecordedFlows.in(source) : new PairedFlows(source.maps());
     }

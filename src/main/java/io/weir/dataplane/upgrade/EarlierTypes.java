@@ -12,13 +12,11 @@ final class EarlierTypes {
 
     private EarlierTypes() {}
 
-    /** The struct of a map's keys. */
     static Layout key(BpfMap map) {
         int type = map.info().keyTypeId();
         return of(map).struct(type).map(Layout::of).orElseThrow(() -> unknown(map, "struct " + type));
     }
 
-    /** The struct of a map's values. */
     static Layout value(BpfMap map) {
         int type = map.info().valueTypeId();
         return of(map).struct(type).map(Layout::of).orElseThrow(() -> unknown(map, "struct " + type));
@@ -33,7 +31,7 @@ final class EarlierTypes {
         return new DataplaneException("the kernel does not know the type " + what + " of " + map, 0);
     }
 
-    /** Returns all types that were loaded with a map. */
+    /** Returns the BTF that the kernel keeps for a map. */
     static Btf of(BpfMap map) {
         try {
             return Btf.ofKernel(map.info().btfId());

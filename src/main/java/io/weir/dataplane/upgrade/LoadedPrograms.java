@@ -24,21 +24,17 @@ import java.util.Set;
 /**
  * The programs with their pinned maps. Maps of an earlier process are reused if they have the right layout and size.
  *
- * @param objects the programs and maps
- * @param attachments the hooks that the programs are attached to
  * @param jiffies the tick rate of the BPF clock
- * @param summary a log line that describes the takeover
+ * @param summary a log line that says which maps were reused and how many flows were copied
  */
 public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffies jiffies, String summary)
         implements AutoCloseable {
 
     /**
-     * The parameters of loading.
+     * The parameters of {@link #load}.
      *
-     * @param files the compiled programs
-     * @param kind how programs are attached to TC
-     * @param listening the client-facing interfaces
-     * @param steps called after each step of the takeover
+     * @param listening the names of the client-facing interfaces
+     * @param steps called after each step of the {@link Takeover}
      */
     public record How(ObjectFiles files, TcHook.Kind kind, Set<String> listening, Takeover.Steps steps) {}
 
@@ -50,7 +46,7 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
         pins.sets().tidy();
         Sizes sizes = Sizes.of(settings);
         if (pins.sets().isInterrupted()) {
-            // Finish the interrupted migration with the existing sizes first. The second load resizes the maps.
+            // First finish the interrupted migration with the existing map sizes. The load below then resizes the maps.
             load(pins, settings, Set.of(), record, how).close();
         }
         return load(pins, settings, replaced(pins, sizes), record, how);
@@ -71,8 +67,8 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
                 // The kernel verifies the listeners' XDP programs while the rest of the node starts.
                 ModeChoice.programs(how.listening(), settings.xdpMode()).forEach(objects::preload);
                 if (opened.stream().anyMatch(set -> !set.maps().isEmpty())) {
-                    objects.awaitPrograms(); // if the kernel refuses a program, the earlier data path must stay
-                    // untouched
+                    // Wait for the verifier now, so that a refused program leaves the earlier data path untouched.
+                    objects.awaitPrograms();
                 }
                 Attachments attachments = new Attachments(
                         pins, new TcHook(pins, record, how.kind()), new OwnedInterfaces(record), objects);
@@ -100,8 +96,8 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
         });
         own.values().forEach(BpfMap::close);
         if (replaced.contains(MapShape.FLOWS)) {
-            // Replace the maps that belong to the flow table too. That includes the counters, because a flow may begin
-            // or end in either set while both are in use.
+            // Also replace the maps that depend on the flow table. These include the counters, because flows begin and
+            // end in both the old and the new table during the migration.
             replaced.addAll(Set.of(
                     MapShape.TOTALS,
                     MapShape.PORT_INDEX,

@@ -14,7 +14,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 import java.util.Set;
 
-/** Copies the entries of a map into another one. The source may have an earlier ABI. */
+/** Copies the entries of one BPF map to another. The source map may have an earlier ABI. */
 final class MapCopy {
 
     private static final int BATCH = 4096;
@@ -133,14 +133,14 @@ final class MapCopy {
         }
         int lost = 0;
         for (int i = 0; i < count; i++) {
-            // A failed batch may have written its first entries.
+            // Retry one entry at a time. The failed batch may already have written its first entries.
             lost += put(key(batchKeys, i), value(batchValues, i)) ? 0 : 1;
         }
         return lost;
     }
 
     private boolean isCopied(MemorySegment oldKey, MemorySegment oldValue) {
-        // The elements of an array that were never written need not be copied.
+        // Skip array elements that are all zero, or beyond the end of the destination.
         return !to.info().array()
                 || (oldKey.get(JAVA_INT, 0) < to.info().maxEntries() && oldValue.mismatch(zeros) >= 0);
     }

@@ -46,7 +46,7 @@ record MemoryEstimate(long now, long full) {
         return (isHash(map) ? ELEMENT_BYTES + (map.keySize() + 7) / 8 * 8 : 0) + (map.valueSize() + 7) / 8 * 8;
     }
 
-    /** The allocator's sizes are powers of two, and 96 and 192. */
+    /** Rounds up to a size class of the kernel's allocator: a power of two, 96 or 192. */
     private static long allocated(long bytes) {
         if (bytes > 64 && bytes <= 96) {
             return 96;

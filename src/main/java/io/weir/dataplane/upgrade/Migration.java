@@ -23,20 +23,21 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Copies the contents of earlier maps, which have another size or belong to another version, to new maps while packets
- * pass. The new data path itself puts the flows into its table, and counts them.
+ * Copies maps of another size or version to new maps while traffic continues. Flows are inserted by commands to the new
+ * data path, which also counts them.
  *
- * <p>Everything is copied before the programs are switched. After the switch, the flows that were confirmed in between
- * follow; they are recognised by their age, so that no ended flow returns. Expiry is paused on the new maps during all of
- * this; on earlier maps of another version it may continue. Until the switch, packets update the earlier maps: an idle flow
- * is copied exactly, and a busy one may lose the updates of its last second.
+ * <p>Everything is copied before the programs are switched. A second pass after the switch copies the flows that were
+ * established in between. It selects them by age, so that it does not revive flows that have ended. Flow expiry is
+ * paused on the new maps throughout, but may continue on the maps of another version. Until the switch, packets update
+ * the old maps, so a busy flow may lose the updates of its last second. An idle flow is copied exactly.
  */
 final class Migration {
 
     /**
-     * The maps that are not copied. Flows are inserted one by one, with their totals and source ports. Caches and
-     * scratch maps are refilled by the kernel or the node. Rate limits restart with full token buckets. Reason numbers
-     * may differ between versions. Peers send their flows again.
+     * The maps that are not copied entry by entry. Flows are inserted by commands, with their counters and source
+     * ports. The kernel or this process refills caches and scratch maps. Rate limits restart with full token buckets.
+     * Packet counts by reason are dropped, because reason numbers may differ between versions. Peers send their flows
+     * again.
      */
     private static final Set<String> NOT_COPIED = Set.of(
             MapShape.FLOWS,
@@ -73,7 +74,7 @@ final class Migration {
             MapShape.EXPLAIN_SCRATCH,
             MapShape.EXPIRY_SCRATCH);
 
-    /** Counters. They are copied last, so that few counts are lost. */
+    /** The maps of counters. They are copied last, so that few increments are lost. */
     private static final Set<String> COUNTS = Set.of(
             MapShape.TARGET_COUNTERS,
             MapShape.LOADS,
@@ -83,7 +84,7 @@ final class Migration {
             MapShape.FAILURE_COUNTS,
             MapShape.OMITTED);
 
-    /** Fields of counters that are not copied: the new data path counts the flows, and looks up the next hops again. */
+    /** The fields that are not copied, because the new data path recounts its flows and looks up next hops again. */
     private static final Set<String> FIELDS_NOT_COPIED =
             Set.of("active", "open", "ports", "half_open", "hop", "hop_checked", "hop_arrival");
 
@@ -100,7 +101,7 @@ final class Migration {
     private int moved;
 
     /**
-     * @param source the earlier maps; those that the new programs also use are not copied
+     * @param source the old maps; a map that the new programs reuse is not copied
      * @param objects the new programs
      * @param commands sends commands to the new programs
      */
@@ -134,18 +135,18 @@ final class Migration {
                 .orElse(0L);
     }
 
-    /** Copies everything but flows and counters, to maps that no program uses yet. */
+    /** Copies all maps except for flows and counters. No program may be using the new maps yet. */
     void copyMaps() {
         isWhole = true;
         copies.forEach((name, copy) -> lost += COUNTS.contains(name) ? 0 : copy.copyAll());
     }
 
-    /** Inserts the flows that the new table lacks or has in an older state. */
+    /** Inserts the flows that are missing from the new table, or that are in an older state there. */
     void copyFlows() {
         adopt(flow -> !isForgotten(flow));
     }
 
-    /** Copies the counters to maps that no program uses yet. */
+    /** Copies the counters. No program may be using the new maps yet. */
     void copyCounts() {
         copies.forEach((name, copy) -> {
             if (COUNTS.contains(name)) {
@@ -155,16 +156,16 @@ final class Migration {
     }
 
     /**
-     * Whether a flow has already ended and need not be copied. A deleted flow is copied, so that its packets are still
-     * rejected.
+     * Whether a flow has ended and need not be copied. A flow that was deleted by command is still copied, so that the
+     * data path keeps rejecting its packets.
      */
     private static boolean isForgotten(EarlierFlow flow) {
         return flow.state() == FlowState.REPLACED && (flow.flags() & FlowAbi.FLOW_DELETED) == 0;
     }
 
     /**
-     * Copies the last changes after the programs were switched: new flows, and flows that were closed, half-closed or
-     * replaced by a new SYN. From then on, flows in the earlier maps can only end.
+     * Copies the changes since the first copy: new flows, and flows that were closed, half-closed or replaced by a new
+     * SYN. Call this after the programs were switched, when flows in the old maps can only expire.
      *
      * @param since a time just before the first copy began, in jiffies
      */
@@ -196,9 +197,7 @@ final class Migration {
         batch.run();
     }
 
-    /**
-     * Returns an advancing BPF clock. A scan takes seconds, and a flow's age must be correct when its command is sent.
-     */
+    /** Returns a source of the current time in jiffies. One reading is not enough, because a scan takes seconds. */
     private LongSupplier clock() {
         long began = commands.now();
         long read = System.nanoTime();
@@ -207,11 +206,11 @@ final class Migration {
     }
 
     /**
-     * Closes the copied flows that have since expired in the earlier maps. Call it after {@link #complete} of all
-     * migrations. It works only if the table was empty before the copy, so that every flow from before the switch is a
-     * copy.
+     * Closes the copied flows that have since expired in the old maps. Call this after {@link #complete} has run for
+     * all migrations. It works only if the new table was empty before the copy, so that every flow older than the
+     * switch is a copy.
      *
-     * @param earlier the migrations from all earlier sets; after an interrupted migration, a flow may be in any of them
+     * @param earlier the migrations from all old sets of maps; after an interrupted migration, a flow may be in any set
      * @param switched the time when the first program was switched, in jiffies
      */
     void closeEnded(List<Migration> earlier, long switched) {

@@ -25,12 +25,12 @@ import java.util.function.Consumer;
  */
 final class PairedFlows implements EarlierFlows {
 
-    /** For an established flow with a client packet in this period, the reply entry is not read. */
+    /** To save a lookup, the reply entry is not read if an established flow had a client packet this recently. */
     private static final long BUSY_SECONDS = 10;
 
     private final Map<String, BpfMap> maps;
 
-    /** A cache for {@link #has}, because reading the types takes longer than a lookup. */
+    /** Caches the readers for {@link #has}, because parsing the BTF takes longer than a map lookup. */
     private final Map<IpAddress.Family, Entries> lookups = new EnumMap<>(IpAddress.Family.class);
 
     PairedFlows(Map<String, BpfMap> maps) {
@@ -69,7 +69,7 @@ final class PairedFlows implements EarlierFlows {
         return family == IpAddress.Family.V4 ? "flows4" : "flows6";
     }
 
-    /** Entries of one address family. */
+    /** Reads the flow table of one address family. */
     private final class Entries {
         private final IpAddress.Family family;
         private final BpfMap table;
@@ -94,7 +94,7 @@ final class PairedFlows implements EarlierFlows {
             this.busy = BUSY_SECONDS * Jiffies.at(now, System.nanoTime()).hz();
         }
 
-        /** Looks up the entry for one direction, and leaves it in {@code value}. */
+        /** Looks up the entry for one direction of a flow, and stores the result in {@code value}. */
         boolean lookup(Flow.Peer source, Flow.Peer destination, int protocol) {
             writeKey(source, destination, protocol);
             return table.lookup(key, value);
@@ -109,7 +109,7 @@ final class PairedFlows implements EarlierFlows {
             keys.field("protocol").set(key, protocol);
         }
 
-        /** Returns empty for reply entries, and for entries that are being removed. */
+        /** Decodes a flow from its client-to-target entry. Returns empty for reply entries and removed entries. */
         Optional<EarlierFlow> read(MemorySegment at, MemorySegment entry) {
             FlowState state = FlowState.of(values.field("state").getInt(entry));
             if (values.field("direction").getInt(entry) != FlowAbi.DIRECTION_FORWARD || state == FlowState.NONE) {
@@ -135,9 +135,7 @@ final class PairedFlows implements EarlierFlows {
                     0,
                     (int) number(entry, "proxy"),
                     values.field("target").getInt(entry),
-                    replied
-                            ? number(value, "proxy")
-                            : 0, // a reply entry keeps the acknowledgment's low bytes in this field
+                    replied ? number(value, "proxy") : 0, // in a reply entry, "proxy" holds the ACK number's low bytes
                     0,
                     (int) (answered - seen) > 0 ? answered : seen,
                     values.field("created").get(entry),

@@ -21,12 +21,12 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Reads a flow table with one record per flow, as used since the second release. */
+/** Reads a flow table that has one record per flow, which is the format since Weir's second release. */
 final class RecordedFlows implements EarlierFlows {
 
     /**
-     * The names and sizes of the fields in the second release's records. All fields that are copied have the same
-     * offsets today. Before flows could be spliced, the last byte was padding and always 0.
+     * Matches the field names and sizes of a flow record in Weir's second release. The fields that are copied still
+     * have the same offsets. Before SNI routing existed, the last byte was padding and always 0.
      */
     private static final Pattern SECOND_RELEASE = Pattern.compile(
             "client:4 client_port:2 state:1 flags:1 vip:4 vip_port:2 protocol:1 family:1 address:4 port:2 target:2 seen:4"
@@ -60,7 +60,7 @@ final class RecordedFlows implements EarlierFlows {
         return isCurrentLayout(record) || SECOND_RELEASE.matcher(fields).matches();
     }
 
-    /** The third release lacks only {@code probes}, which is a second name of the byte {@code owner} and is not copied. */
+    /** Also accepts the third release's layout, which lacks only {@code probes}, an alias of {@code owner}. */
     private static boolean isCurrentLayout(Layout record) {
         Layout current = FlowAbi.Flow.LAYOUT;
         return record.equals(current)

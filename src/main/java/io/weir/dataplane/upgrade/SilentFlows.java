@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Makes room before a migration to a smaller table. Expiry is made to remove silent and deleted flows from the earlier
- * table, as it does when a table fills up.
+ * Shrinks the number of flows before a migration to a smaller table. It makes the expiry timer act as if the table were
+ * full, so that the timer removes deleted flows and flows that are idle past their timeout.
  */
 final class SilentFlows {
 
@@ -20,9 +20,7 @@ final class SilentFlows {
 
     private SilentFlows() {}
 
-    /**
-     * Waits until at most {@code room} flows are left, expiry has scanned the whole table, or 20 seconds have passed.
-     */
+    /** Waits until at most {@code room} flows are left, the whole table was scanned, or 20 seconds have passed. */
     static void evict(Map<String, BpfMap> maps, int room) {
         Counters counters = new Counters(name -> Objects.requireNonNull(maps.get(name), name));
         try (SettingsTable settings = new SettingsTable(Objects.requireNonNull(maps.get(MapShape.SETTINGS)))) {

@@ -21,16 +21,11 @@ final class StructCopy {
         this.pieces = pieces;
     }
 
-    /** A byte-for-byte copy. */
     static StructCopy plain(int bytes) {
         return new StructCopy(List.of(new Piece(0, 0, bytes)));
     }
 
-    /**
-     * A copy between equal layouts.
-     *
-     * @param skipped the names of the fields that are not copied
-     */
+    /** Creates a copier between equal layouts that skips the named fields. */
     static StructCopy without(Layout layout, Set<String> skipped) {
         if (layout.fields().stream().noneMatch(field -> skipped.contains(field.name()))) {
             return plain(layout.size());
@@ -42,8 +37,8 @@ final class StructCopy {
     }
 
     /**
-     * Copies the fields that have the same name in both layouts. If an array's length changed, the common elements are
-     * copied. If a number's width changed, its low bytes are copied.
+     * Creates a copier for the fields that have the same name in both layouts. If an array's length changed, the common
+     * elements are copied. If a number's width changed, its low bytes are copied.
      *
      * @param skipped the names of the fields that are not copied
      */
@@ -58,7 +53,7 @@ final class StructCopy {
         return new StructCopy(pieces);
     }
 
-    /** A byte array may hold a number of a width that C lacks, such as 24 bits. This assumes little-endian order. */
+    /** Whether a field is a little-endian number in both layouts. A byte array counts, as in a 24-bit number. */
     private static boolean isResized(Btf.Field old, Field field) {
         return old.struct().isEmpty()
                 && old.count() == 1
@@ -73,7 +68,7 @@ final class StructCopy {
                 : Math.min(old.size(), field.size());
     }
 
-    /** A copy for keys. Returns empty unless both layouts have the same fields, apart from padding. */
+    /** Creates a copier for map keys. Returns empty unless both layouts have the same fields, apart from padding. */
     static Optional<StructCopy> exact(Btf.Struct before, Layout layout) {
         boolean ours = layout.fields().stream()
                 .filter(field -> !field.name().startsWith("pad"))
@@ -87,7 +82,7 @@ final class StructCopy {
         return ours && theirs ? Optional.of(of(before, layout, Set.of())) : Optional.empty();
     }
 
-    /** @param copies number of consecutive structs: one for each CPU in a per-CPU value */
+    /** @param copies the number of consecutive structs, which is the number of CPUs for a per-CPU value */
     void copy(MemorySegment from, long fromStride, MemorySegment to, long toStride, int copies) {
         to.fill((byte) 0);
         copyOnto(from, fromStride, to, toStride, copies);

@@ -27,31 +27,29 @@ import java.util.stream.Stream;
 /**
  * Replaces attached programs with newly loaded ones. If some maps are new, flows are moved from the earlier ones in steps. The
  * process may be killed after any step: the attached programs keep forwarding with pinned maps, and the next start finishes the
- * work, which it finds by the names of the {@link MapSets}.
+ * work. It recognises the interrupted step by the directory names of the {@link MapSets}.
  *
  * <pre>
  * MADE       the new set is pinned, but nothing uses it         killed: it is removed
- * COPIED     it has the flows
- * ANNOUNCED  from here on programs may use it                   killed: both sets are pinned, each flow is in the set
- * REPLACED   after each hook                                    whose programs confirmed it, and they are merged
+ * COPIED     the flows are copied to the new set
+ * ANNOUNCED  programs may now use the new set                   killed: both sets are pinned, each flow is in the set
+ * REPLACED   one hook's program was replaced                    whose programs confirmed it, and they are merged
  * EXPIRY     the timer runs on the new set
- * COMPLETED  it has the flows confirmed meanwhile as well
- * RETIRED    the others are no longer read                      killed: they are removed
- * ENFORCED   it is renamed to the active set
- * TIDIED     the others are removed
+ * COMPLETED  the flows established during the switch are copied too
+ * RETIRED    the old sets are no longer read                    killed: they are removed
+ * ENFORCED   the new set is renamed to be the active set
+ * TIDIED     the old sets are removed
  * </pre>
  *
  * Expiry pauses for both sets of maps up to RETIRED, so that no flow ends twice. If no process gets that far, the pause
  * ends by itself. Each set of maps has its own counters.
  *
  * A flow that is confirmed after the last copy and before its hook is replaced is unknown until COMPLETED. Meanwhile, a listener
- * with a VIP picks it up and chooses the same target by its hash.
+ * with a VIP adopts the flow mid-stream, and the flow's hash selects the same target.
  */
 public final class Takeover implements AutoCloseable {
 
-    /**
-     * Flows that were confirmed this long before the copy are copied again, because the clocks are not read at the same moment.
-     */
+    /** The second pass also copies flows established this long before the first, because clock readings lag. */
     private static final int OVERLAP_SECONDS = 2;
 
     private final MapSets sets;
@@ -76,7 +74,7 @@ public final class Takeover implements AutoCloseable {
         TIDIED
     }
 
-    /** Called after each step. */
+    /** A callback that runs after each step of the takeover. */
     public interface Steps {
 
         Steps UNWATCHED = step -> {};
@@ -96,11 +94,11 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Runs all steps.
+     * Runs all steps of the takeover.
      *
-     * @param own the pinned set with this ABI, which is empty if there is none
+     * @param own the pinned maps that have this build's ABI; may be empty
      * @param adopted the names of the pinned maps that the new programs reuse
-     * @param others the other sets that have flows
+     * @param others the other pinned sets of maps that have flows
      * @return the tick rate of the BPF clock
      */
     Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others) {
@@ -113,14 +111,14 @@ public final class Takeover implements AutoCloseable {
         if (isNew && !sources.isEmpty()) {
             requireRoom(sources.getLast());
         } else if (!isNew && buckets() == sizes.buckets() && sizes.maxConnections() < settings.maxFlows()) {
-            requireRoom(own); // the table is reused with a lower limit
+            requireRoom(own); // the flow table is reused, but the connection limit was lowered
         }
         Jiffies jiffies = clock(own.maps(), adopted);
         attachments.loadPrograms();
         boolean binds = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (binds) {
-            // Creates the program's maps. A refusal affects only proxies with SNI routes.
+            // Load the SNI program, which creates its maps. If the kernel refuses it, only SNI routes are affected.
             objects.refusal(BpfObjects.HELLO);
         }
         if (isNew) {
@@ -131,7 +129,7 @@ public final class Takeover implements AutoCloseable {
         pauseExpiry(sources, jiffies);
         copy(sources, isNew, jiffies);
         if (binds) {
-            DelayedBinding.start(objects); // with the secret that was copied
+            DelayedBinding.start(objects); // after the copy, so that the old SYN cookie secret is kept
         }
         begin(jiffies);
         pauseExpiry(sources, jiffies);
@@ -176,8 +174,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Copies everything from the newest set. From older sets, copies only flows that are missing or have a later state
-     * there.
+     * Copies everything from the newest set of maps. From older sets, copies only the flows that are missing from the
+     * new table or are in an older state there.
      */
     private void copy(List<MapSets.Opened> sources, boolean isNew, Jiffies jiffies) {
         List<MapSets.Opened> flowsAlone = new ArrayList<>(sources);
@@ -187,7 +185,7 @@ public final class Takeover implements AutoCloseable {
             if (PortIndex.exists(sources.getLast().maps())) {
                 PortIndex.create(objects.maps(), sizes);
             }
-            begin(jiffies); // the copied settings are the old ones
+            begin(jiffies); // copyMaps() has overwritten the settings with the old values
             pauseExpiry(sources, jiffies);
             whole.copyFlows();
             whole.copyCounts();
@@ -205,8 +203,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Pauses expiry again before each long step. Programs of another ABI may not support the pause; the flows that they end are
-     * counted in their own maps.
+     * Pauses flow expiry in the old and new maps. Call this before each long step, because the pause times out.
+     * Programs of another ABI may not support the pause; they count the flows that they expire in their own maps.
      */
     private void pauseExpiry(List<MapSets.Opened> sources, Jiffies jiffies) {
         long now = now();
@@ -225,7 +223,7 @@ public final class Takeover implements AutoCloseable {
         }
     }
 
-    /** Reads the programs' clock. The expiry timer provides it, so a new timer is started if none runs yet. */
+    /** Returns the tick rate of the BPF clock. Only the expiry timer reports jiffies, so it is started if needed. */
     private Jiffies clock(Map<String, BpfMap> own, Set<String> adopted) {
         if (adopted.contains(MapShape.EXPIRY)) {
             try (SettingsTable table =
@@ -233,7 +231,7 @@ public final class Takeover implements AutoCloseable {
                 return table.jiffies();
             }
         }
-        // The timer needs the timeouts before it runs.
+        // The expiry timer needs timeouts before it starts, so assume a tick rate until the real one is known.
         settings.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
         objects.startExpiry();
         Jiffies found = Jiffies.at(now(), System.nanoTime());
@@ -246,14 +244,14 @@ public final class Takeover implements AutoCloseable {
         attachments.read();
         new HostTables(objects::map).refresh(attachments.names(), attachments.withXdp());
         settings.begin(jiffies, sizes, buckets());
-        settings.raiseGeneration(); // copied flows have outdated next hops
+        settings.raiseGeneration(); // invalidate the next hops that the copied flows have cached
     }
 
     private int buckets() {
         return objects.map(MapShape.FLOWS).info().maxEntries();
     }
 
-    /** Describes the finished takeover for the log. */
+    /** Returns a log line that says which maps were reused, how many flows were copied, and the memory use. */
     String summary(Set<String> adopted) {
         String done = adopted.isEmpty() && migrations.isEmpty()
                 ? "made new maps"

@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 
 /**
  * The VIPs that BIRD should announce. Each VIP is a blackhole route in an otherwise unused kernel routing table, which
- * BIRD imports. Like the data path, the routes therefore survive the node's process but not a reboot. Not thread-safe.
+ * BIRD imports. The routes remain when the Weir process exits, but not after a reboot. Not thread-safe.
  */
 public final class Announcements {
 
@@ -23,7 +23,7 @@ public final class Announcements {
 
     /** Reads the routes that earlier processes have left. */
     public Announcements(Path pinPath) {
-        // The route metric identifies the routes of this pin path. It must be positive.
+        // A hash of the pin path serves as the route metric, to identify this node's routes. It must be positive.
         this.routes = new BlackholeRoutes((int) (PinLock.position(pinPath) >>> 1 | 1));
         routes.all().forEach(route -> present.add(new Route(route.table(), IpAddress.ofBytes(route.destination()))));
     }

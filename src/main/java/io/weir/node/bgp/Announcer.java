@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Updates the {@link Announcements} from the node's readiness and its targets' health, and polls BIRD's sessions. */
+/** Announces or withdraws the VIPs according to readiness and target health, and polls BIRD's sessions. */
 public final class Announcer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Announcer.class);
@@ -35,7 +35,7 @@ public final class Announcer implements AutoCloseable {
     private Optional<Announcements> routes = Optional.empty();
     private volatile BgpStatus status = BgpStatus.NONE;
 
-    /** @param unready why the node must not hold a VIP now; empty if it is ready */
+    /** @param unready supplies the reason why the node must not hold a VIP now, or empty if the node is ready */
     public Announcer(Path pinPath, Supplier<Snapshot> snapshots, Supplier<Optional<String>> unready) {
         this.pinPath = pinPath;
         this.snapshots = snapshots;
@@ -46,7 +46,7 @@ public final class Announcer implements AutoCloseable {
         scheduler.every("bgp", INTERVAL, this::poll);
     }
 
-    /** The result of the last poll. Does not block. */
+    /** Returns the BGP status as of the last poll. Does not block. */
     public BgpStatus status() {
         return status;
     }
@@ -79,7 +79,10 @@ public final class Announcer implements AutoCloseable {
         status = settings.enabled() ? Bird.status(settings, vips) : BgpStatus.NONE;
     }
 
-    /** Routes have no ports, so a VIP is withheld if any of its proxies requires a healthy target and has none. */
+    /**
+     * Decides which VIPs to announce. A route covers all ports, so a VIP is withheld if any of its proxies requires a
+     * healthy target and has none.
+     */
     static List<Vip> vips(Snapshot snapshot, Optional<String> unready) {
         Map<IpAddress, Optional<String>> withheld = new TreeMap<>();
         for (ProxyStatus proxy : snapshot.proxies()) {

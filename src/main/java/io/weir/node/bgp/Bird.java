@@ -37,7 +37,7 @@ public final class Bird {
     private static final int TIMEOUT_SECONDS = 2;
     private static final Pattern LAST_LINE = Pattern.compile("\\d{4}( .*)?");
 
-    /** Matches where a protocol's entry starts. The entry's further lines are indented. */
+    /** Matches the start of a protocol's entry in BIRD's output. Only an entry's first line is not indented. */
     private static final Pattern PROTOCOL = Pattern.compile("(?m)^(?=\\S)");
 
     /** The address of a host route, at the start of a line. */
@@ -50,7 +50,6 @@ public final class Bird {
 
     private Bird() {}
 
-    /** Combines the given VIPs with BIRD's current sessions. */
     public static BgpStatus status(Bgp settings, List<BgpStatus.Vip> vips) {
         try {
             return new BgpStatus(vips, sessions(settings.controlSocket()), Optional.empty());
@@ -75,8 +74,8 @@ public final class Bird {
     }
 
     /**
-     * Returns the BFD state of each neighbour in lower case, keyed by its address both with and without the zone. The
-     * BGP state does not reveal this: a BGP session stays up even if the router has never answered BFD.
+     * Returns the BFD state of each neighbour in lower case, keyed by its address both with and without the zone. BFD
+     * must be queried separately, because a BGP session stays up even if the router has never answered BFD.
      *
      * @throws IOException if BIRD cannot be queried; the message includes advice
      */
@@ -131,7 +130,7 @@ public final class Bird {
         try {
             channel.close();
         } catch (IOException closedAnyway) {
-            // The querying thread reports the timeout.
+            // Ignore the error: the thread that runs the query reports the timeout.
         }
     }
 
@@ -147,7 +146,7 @@ public final class Bird {
                 + "), and without it no VIP is announced: systemctl restart bird";
     }
 
-    /** Reads one response and strips the codes. */
+    /** Reads one response from BIRD, and strips the four-digit reply codes. */
     private static String readResponse(BufferedReader lines) throws IOException {
         StringBuilder text = new StringBuilder();
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {

@@ -43,10 +43,10 @@ public final class ConnectionResets {
     private final DataPathCounts counts;
     private Snapshot seen = Snapshot.NONE;
 
-    /** The last connection count of each failed or removed target. Only a higher count causes another scan. */
+    /** The connection count of each failed or removed target. The table is scanned again only if a count rises. */
     private Map<Place, Long> countsAtLastScan = Map.of();
 
-    /** The failed targets that still got new connections at the last check, because no other was available. */
+    /** The failed targets that were still receiving new connections, because no healthy target was available. */
     private Set<Place> lastResorts = Set.of();
 
     public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts) {
@@ -55,7 +55,7 @@ public final class ConnectionResets {
         this.counts = counts;
     }
 
-    /** Waits for the next snapshot, for a second at most, and resets the connections that are due. */
+    /** Waits up to a second for a change in the engine, and then resets the connections to failed targets. */
     public void awaitAndReset() throws InterruptedException {
         seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
         resetFailed(seen, engine.state());
@@ -91,8 +91,8 @@ public final class ConnectionResets {
         serving.keySet().stream()
                 .filter(place -> !healthy.contains(place))
                 .forEach(place -> out.putIfAbsent(place, 0L));
-        // If all targets have failed, they still get new connections. Do not reset those until another target is
-        // available.
+        // If all targets have failed, they still get new connections. Do not reset those connections until another
+        // target is available.
         Set<Place> due = out.keySet().stream()
                 .filter(place -> !countsAtLastScan.containsKey(place)
                         || (out.getOrDefault(place, 0L) > countsAtLastScan.getOrDefault(place, 0L)
@@ -120,8 +120,8 @@ public final class ConnectionResets {
     }
 
     /**
-     * @param directReturn the numbers of the proxies in {@code :dsr} mode, whose servers may still be sending after the
-     *     client's FIN has closed the flow
+     * @param directReturn the numbers of the proxies in {@code :dsr} mode. Their closing flows are reset too, because
+     *     the server may still be sending after the client's FIN
      */
     private void reset(Set<Place> places, Set<Integer> directReturn) {
         List<Flow> ended = new ArrayList<>();

@@ -42,7 +42,7 @@ final class EngineReporter implements HealthProber.Sink {
             }
             case CheckResult.Failed failed -> failed(target, failed);
             case CheckResult.NotMade notMade -> {
-                // A starting node stops waiting for this target's first result.
+                // Report UNKNOWN, so that a starting node stops waiting for this target's first result.
                 if (engine.state().checks().awaitsFirstCheck(target)) {
                     report(target, new Checked(Status.UNKNOWN, notMade.message()));
                 }
@@ -57,7 +57,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // The state file does not record whether a failure was local, so the first check after a restart corrects that.
+        // Report again if the fault has moved between this host and the target. This also corrects the status after a
+        // restart, because the state file does not record where the fault was.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {
@@ -72,7 +73,7 @@ final class EngineReporter implements HealthProber.Sink {
             report(target, new Checked(Status.HEALTHY, ""));
         } else if (track.status() == Status.UNHEALTHY) {
             reportedUnhealthy.add(target);
-            // If this process has seen no failure yet, the status comes from the state file.
+            // If this process has seen no failed check yet, use the error text that was restored from the state file.
             Checked restored =
                     new Checked(Status.UNHEALTHY, engine.state().checks().error(target));
             report(target, lastFailures.getOrDefault(target, restored));

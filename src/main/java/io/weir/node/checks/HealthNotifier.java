@@ -38,7 +38,7 @@ public final class HealthNotifier {
     private final Set<ProxyTarget> down = new HashSet<>();
 
     /**
-     * Call this after the first configuration has been applied.
+     * Creates the notifier. Call this after the first configuration has been applied.
      *
      * @param started the start time of this process on the engine's clock; earlier failures are not reported again
      */
@@ -60,8 +60,8 @@ public final class HealthNotifier {
     }
 
     /**
-     * Waits for the next snapshot and runs the programs. It compares states instead of reading events, so a slow
-     * program can cause intermediate changes to be skipped, but never the latest one.
+     * Waits for a change in the engine, and runs the program for each target whose health has changed. The method
+     * compares states instead of reading events, so a slow program may miss intermediate changes, but never the latest.
      */
     public void notifyChanges() throws InterruptedException {
         seen = engine.awaitAfter(seen.generation(), MAX_WAIT);

@@ -45,7 +45,6 @@ final class NameLookups implements AutoCloseable {
     final Feed<NameStatus> results = new Feed<>();
     private Object localVersion;
 
-    /** @param dnsCache the cache file for the last addresses, if there is one */
     NameLookups(Engine engine, NameResolver resolver, Optional<Path> dnsCache) {
         this.engine = engine;
         this.resolver = resolver;
@@ -104,7 +103,7 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** Resolves the target names of these proxies from now on, and caches the addresses of their source routes. */
+    /** Sets the host names to refresh to those of these proxies' targets, and caches the source routes' addresses. */
     void update(List<ProxyStatus> proxies, Settings settings) {
         watch.setRoom(AddressRoom.of(
                 new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), settings), Heap.LIMIT));
@@ -129,7 +128,6 @@ final class NameLookups implements AutoCloseable {
                 (one, other) -> one.compareTo(other) < 0 ? one : other));
     }
 
-    /** Reports results to the engine and to subscribers. */
     private final class EngineReporter implements NameWatch.Sink {
 
         @Override
@@ -138,7 +136,7 @@ final class NameLookups implements AutoCloseable {
             results.tell(status);
         }
 
-        /** After a failed lookup, addresses from the cache file may be in use that the engine does not know yet. */
+        /** Reports any known addresses despite the failure, because they may come from the cache file and be new. */
         @Override
         public void failed(NameStatus status) {
             if (!status.isUnresolved()) {
@@ -153,7 +151,7 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** Resolves all names again if /etc/hosts has changed. Call it about once a second. */
+    /** Resolves all names again if /etc/hosts has changed. Call this about once a second. */
     void followFiles() {
         Object present = resolver.localVersion();
         if (!present.equals(localVersion)) {
@@ -162,7 +160,7 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** The targets for all current and former addresses of these proxies' host names. A former address may return. */
+    /** Returns a target for each current or former address of these proxies' host names. */
     Set<ProxyTarget> remembered(List<ProxyStatus> proxies) {
         Set<ProxyTarget> remembered = new HashSet<>();
         for (ProxyStatus status : proxies) {
@@ -208,7 +206,7 @@ final class NameLookups implements AutoCloseable {
         return Set.copyOf(lookups.keySet());
     }
 
-    /** Whether the last lookup of a name found addresses; empty if the name is not watched. */
+    /** Whether the last lookup of a name found addresses; empty if no target uses the name. */
     Optional<Boolean> isResolved(String host) {
         return watch.status(host).map(status -> status.consecutiveFailures() == 0 && !status.isUnresolved());
     }

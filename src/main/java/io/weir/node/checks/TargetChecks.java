@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the health checks that are not assigned to peers, and reports the results to the engine. */
+/** Runs this node's share of the health checks, and reports the results to the engine. */
 final class TargetChecks implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(TargetChecks.class);
@@ -43,19 +43,19 @@ final class TargetChecks implements AutoCloseable {
     /** The checks of all configured targets, including those that peers run. */
     private volatile Map<ProxyTarget, Probe> configured = Map.of();
 
-    /** Former addresses of host names, which a later DNS response may bring back. Guarded by this. */
+    /** The targets at former addresses of host names, which DNS may return again. Guarded by {@code this}. */
     private Set<ProxyTarget> former = Set.of();
 
     /** For each target that peers check instead of this node, the IDs of those peers. */
     private volatile Map<ProxyTarget, Set<NodeId>> checkedByPeers = Map.of();
 
-    /** The checks that this node runs. Guarded by this. */
+    /** The checks that this node runs. Guarded by {@code this}. */
     private Map<ProxyTarget, Probe> local = Map.of();
 
-    /** The failures reported by peers for which a local check has already been started. Guarded by this. */
+    /** The failures that peers have reported and that this node has started to verify. Guarded by {@code this}. */
     private Map<ProxyTarget, SharedFact.Health> reported = Map.of();
 
-    /** Guarded by this. */
+    /** Receives the configured checks after each change. Guarded by {@code this}. */
     private Consumer<Map<ProxyTarget, HealthCheck>> listener = _ -> {};
 
     TargetChecks(Engine engine, DsrCheckRouter detours) {
@@ -67,9 +67,9 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Checks the targets of this snapshot from now on.
+     * Sets the targets to check to those of this snapshot.
      *
-     * @param remembered the targets for current and former addresses of host names; they keep their health status
+     * @param remembered the targets at current and former addresses of host names, which keep their health status
      */
     synchronized void update(Snapshot snapshot, Settings settings, Set<ProxyTarget> remembered) {
         Map<ProxyTarget, Probe> probes = probes(snapshot.proxies(), settings);
@@ -89,7 +89,8 @@ final class TargetChecks implements AutoCloseable {
     /** If a target is in several groups of a proxy, the first group defines its check. */
     private static Map<ProxyTarget, Probe> probes(List<ProxyStatus> proxies, Settings settings) {
         Map<ProxyTarget, Probe> probes =
-                new LinkedHashMap<>(); // ordered, so that a group gets its first results together
+                // Keep the order, so that the targets of one group are checked at about the same time.
+                new LinkedHashMap<>();
         for (ProxyStatus proxy : proxies) {
             if (proxy.proxy().isChecked(settings)) {
                 proxy.allTargets()
@@ -106,13 +107,16 @@ final class TargetChecks implements AutoCloseable {
         return probes;
     }
 
-    /** This node also checks a target that is assigned to peers, if the target is new or any node sees it fail. */
+    /**
+     * Selects the targets that this node checks. A target that is assigned to peers is included only if it is new, or
+     * if any node has seen it fail.
+     */
     private void updateLocal(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> absent, CheckResults results) {
         Map<ProxyTarget, Probe> remaining = new LinkedHashMap<>(probes);
         checkedByPeers.keySet().stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(local) || !absent.equals(former)) {
             local = remaining;
-            prober.setTargets(remaining, absent, results::status); // stops reports about all other targets
+            prober.setTargets(remaining, absent, results::status); // from now on, only these targets are reported
         }
     }
 
@@ -136,7 +140,7 @@ final class TargetChecks implements AutoCloseable {
         listener.accept(enabledChecks(probes));
     }
 
-    /** Repeats the status of targets that the engine forgot because they were removed and added between updates. */
+    /** Resends the status of targets that were removed and added again between updates, which the engine forgot. */
     private void reportForgotten(CheckResults results) {
         prober.reportAgain(local.keySet().stream()
                 .filter(target -> results.status(target) == HealthTrack.Status.UNKNOWN)
@@ -165,7 +169,7 @@ final class TargetChecks implements AutoCloseable {
         changed.accept(enabledChecks(configured));
     }
 
-    /** Sets the targets that peers check. The next {@link #update} applies it. */
+    /** Sets the targets that peers check instead of this node. Takes effect at the next {@link #update}. */
     void setCheckedByPeers(Map<ProxyTarget, Set<NodeId>> targets) {
         checkedByPeers = Map.copyOf(targets);
     }
@@ -174,12 +178,12 @@ final class TargetChecks implements AutoCloseable {
         return checkedByPeers.getOrDefault(target, Set.of());
     }
 
-    /** Checks a target now; empty if it is not configured to be checked. */
+    /** Checks a target now. Returns empty if the target has no health check. */
     Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
         return prober.checkNow(target).or(() -> checkOnce(target));
     }
 
-    /** Runs a single check of a target that peers check. The result does not change the target's status. */
+    /** Runs a single check of a target that is assigned to peers. The result does not change the target's status. */
     private Optional<CompletionStage<CheckResult>> checkOnce(ProxyTarget target) {
         return Optional.ofNullable(configured.get(target))
                 .map(probe -> checks.start(probe).minimalCompletionStage());

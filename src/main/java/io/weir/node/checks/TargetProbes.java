@@ -48,7 +48,6 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private volatile CheckResults updatedFor;
     private volatile boolean hasFirstResults;
 
-    /** @param dnsCache the cache file for the last addresses of names, if there is one */
     public TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache, DsrCheckRouter detours) {
         this.engine = engine;
         this.updatedFor = engine.state().checks();
@@ -81,7 +80,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         seen = next;
     }
 
-    /** Reads the latest snapshot under the lock, so that a slow caller cannot bring an old configuration back. */
+    /** Reads the engine's snapshot inside the lock, so that a slow thread cannot apply an outdated configuration. */
     private synchronized void update() {
         CheckResults results = engine.state().checks();
         Snapshot snapshot = engine.snapshot();
@@ -97,7 +96,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         }
     }
 
-    /** Returns a reason while a starting node waits for its first check results. Once empty, it stays empty. */
+    /** Returns a message while a starting node waits for its first check results, and always empty afterwards. */
     public Optional<String> firstChecks() {
         if (hasFirstResults) {
             return Optional.empty();
@@ -110,7 +109,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return hasFirstResults ? Optional.empty() : Optional.of("the first health checks have no results yet");
     }
 
-    /** Waits until {@link #firstChecks} is empty, but at most a minute, so that slow targets cannot block a start. */
+    /** Waits for the first check results, but at most a minute, so that slow targets cannot block startup. */
     public void awaitFirstChecks() {
         try {
             long deadline = engine.now() + Duration.ofMinutes(1).toMillis();
@@ -128,11 +127,11 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         checks.listen(listener);
     }
 
-    /** A target that peers stop checking is checked here immediately. A target they take over keeps its status. */
+    /** Sets the targets that peers check. They keep their status. Any target that peers drop is checked at once. */
     @Override
     public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
         checks.setCheckedByPeers(targets);
-        // On another thread, because the caller holds a lock that the update may wait for.
+        // Update on another thread, because the caller holds a lock that update() may wait for.
         Thread.ofVirtual().name("weir-check-shares").start(this::update);
     }
 
@@ -193,7 +192,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return names.results.subscribe(capacity);
     }
 
-    /** Retries an empty query after an update, because the target may have been configured a moment ago. */
+    /** Runs a query. If its result is empty, reloads the targets and retries, because the target may be new. */
     private <T> Optional<T> retryAfterUpdate(Supplier<Optional<T>> query) {
         return query.get().or(() -> {
             update();

@@ -1,5 +1,5 @@
 /**
- * Health checks and name lookups of the configured targets: selects those that this node runs, tracks the engine's
- * configuration, and reports the results to the engine. The checks and lookups themselves are in {@code probe}.
+ * Selects the health checks and name lookups that this node runs, keeps them in line with the configuration, and
+ * reports their results to the engine. The checks and lookups are implemented in {@code probe}.
  */
 package io.weir.node.checks;

@@ -13,7 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Registers the health checks of direct server return targets with the data path. */
+/** Tells the data path to send a health check to the VIP on a target that uses direct server return. */
 public record DsrCheckRoutes(CheckTable table) {
 
     public void put(int ownPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException {
@@ -30,8 +30,8 @@ public record DsrCheckRoutes(CheckTable table) {
     }
 
     /**
-     * Chooses a source address on the listener's interfaces, where replies pass the data path. Prefers a shorter
-     * prefix, because a /32 or /128 is probably another VIP.
+     * Chooses the check's source address from the listener's interfaces, so that replies pass the data path. Prefers an
+     * address with a shorter prefix, because a /32 or /128 is probably another VIP.
      */
     private static IpAddress client(Listen listen, IpAddress vip) throws IOException {
         List<String> interfaces = listen.interfacesAmong(HostListeners.networks());

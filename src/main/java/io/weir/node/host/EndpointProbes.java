@@ -13,26 +13,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes both endpoints of a TCP connection send a segment, by sending them empty segments with wrong sequence numbers. An endpoint
- * answers with a correctly numbered ACK if it has the connection (RFC 9293, section 3.10.7.4), and otherwise with an RST. The data path
- * acts on the answers: see {@code bpf/flow/probe.h} and {@code bpf/deleted.h}. These probes are unrelated to health checks, and to the
- * guard probes of {@code bpf/mode/proxy_guard.h}.
+ * Provokes a segment from both endpoints of a TCP connection, by sending them empty segments with wrong sequence
+ * numbers. An endpoint that has the connection answers with a correctly numbered ACK (RFC 9293, section 3.10.7.4);
+ * otherwise it answers with an RST. The data path acts on the answers: see {@code bpf/flow/probe.h} and {@code
+ * bpf/deleted.h}. These probes are unrelated to health checks and to {@code bpf/mode/proxy_guard.h}.
  *
- * <p>Connection tracking in a NAT or a firewall drops an ACK outside the window, but passes what looks like a repeated handshake. So the
- * client gets a SYN-ACK, and the target of a deleted connection a SYN. Any other target gets an ACK, because a SYN could open a connection
- * there that has no PROXY header.
+ * <p>Connection tracking in a NAT or a firewall drops an ACK outside the window, but passes a retransmitted handshake.
+ * So the client is sent a SYN-ACK, and the target of a deleted connection is sent a SYN. The target of any other
+ * connection is sent an ACK, because a SYN could open a new connection that lacks the PROXY header.
  */
 public final class EndpointProbes {
     private static final Logger LOG = LoggerFactory.getLogger(EndpointProbes.class);
 
-    /** If the queue is full, the data path repeats its request later. */
+    /** The size of the queue of probe requests. If a request is dropped, the data path repeats it later. */
     private static final int CAPACITY = 65_536;
 
     private boolean hasWarned;
 
     private EndpointProbes() {}
 
-    /** Must be called before the stream starts, in the node's network namespace. */
+    /** Starts sending probes. Call this in the node's network namespace, before the event stream starts. */
     public static void start(Scheduler scheduler, FlowStream events) {
         scheduler.consume("probes", events.subscribeToProbes(CAPACITY), new EndpointProbes()::probe);
     }
@@ -49,7 +49,7 @@ public final class EndpointProbes {
         send(request.vip(), request.client(), 0, TcpSegment.SYN | TcpSegment.ACK);
     }
 
-    /** Each segment has its own socket. Segments that wait for the ARP reply of a dead host would fill a shared socket's buffer. */
+    /** Uses a new socket for each segment, because segments waiting for ARP would fill a shared socket's buffer. */
     private void send(Flow.Peer from, Flow.Peer to, int zone, int flags) {
         try (RawSocket socket = new RawSocket(to.address().bytes(), zone)) {
             socket.send(new TcpSegment(from.address(), from.port(), to.address(), to.port())

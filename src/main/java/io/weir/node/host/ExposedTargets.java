@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Finds targets that clients can reach on every port, bypassing the listeners, because Weir enables IP forwarding for
- * its data path. Reports only certain cases, or states the doubt in the warning.
+ * Finds targets that clients can reach directly on every port, because Weir enables IP forwarding. If the firewall's
+ * effect is unknown, the warning either says so or is omitted.
  */
 public final class ExposedTargets {
 
@@ -35,8 +35,8 @@ public final class ExposedTargets {
 
     /**
      * @param passes whether the firewall lets a packet through
-     * @param proviso the warning's prefix if the firewall's effect is uncertain
-     * @param interfaces whether this host has an interface of that name
+     * @param proviso the text that precedes the warning if the firewall's effect is uncertain
+     * @param interfaces whether this host has an interface with a given name
      */
     ExposedTargets(Predicate<FirewallPacket> passes, String proviso, Predicate<String> interfaces) {
         this.passes = passes;
@@ -58,9 +58,7 @@ public final class ExposedTargets {
                 .orElseGet(() -> withoutNft(interfaces));
     }
 
-    /**
-     * Without nft, netlink still reports each chain's policy and whether it has rules. Most such hosts have no chains.
-     */
+    /** The fallback if nft is unavailable: netlink still reports each chain's policy and whether it has rules. */
     private static ExposedTargets withoutNft(Predicate<String> interfaces) {
         try {
             List<NetfilterChains.Chain> chains = NetfilterChains.ofForwardedPackets();
@@ -104,7 +102,7 @@ public final class ExposedTargets {
         return exposed.isEmpty() ? Optional.empty() : Optional.of(warning(from, List.copyOf(exposed)));
     }
 
-    /** Targets on the clients' own link are reachable anyway, and link-local addresses are never forwarded. */
+    /** Excludes targets on the clients' own link, which are reachable anyway, and addresses that are not routed. */
     private boolean isExposed(String from, Endpoint target, Map<Endpoint, String> paths) {
         String to = paths.get(target);
         return to != null

@@ -9,11 +9,11 @@ import java.util.List;
  */
 public record Finding(Level level, String text) {
 
-    /** In order of decreasing severity. */
+    /** The severity of a finding, with the most severe first. */
     public enum Level {
-        /** Stops traffic. */
+        /** The finding stops traffic. */
         PROBLEM("✗"),
-        /** May stop traffic, or admit unwanted traffic. */
+        /** The finding may stop traffic, or may admit unwanted traffic. */
         WARNING("!"),
         GOOD("✓");
 

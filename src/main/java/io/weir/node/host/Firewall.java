@@ -27,7 +27,7 @@ final class Firewall {
     private static final Set<String> FORWARD_HOOKS =
             Set.of("ingress", "prerouting", "forward", "postrouting", "egress");
 
-    /** About 5,000 rules. Parsed, they need ten times this much heap. */
+    /** The limit on nft's output, which allows about 5,000 rules. Parsing needs ten times as much heap. */
     private static final int MAX_BYTES = 2 << 20;
 
     private final List<JsonNode> hooked = new ArrayList<>();
@@ -56,8 +56,8 @@ final class Firewall {
     }
 
     /**
-     * Reads the rules of this process's network namespace. Empty if nft or a permission is missing, or if there are too
-     * many rules.
+     * Reads the rules of this process's network namespace. Returns empty if nft is missing or not permitted, or if
+     * there are too many rules.
      */
     static Optional<Firewall> ofThisHost() {
         try {
@@ -85,12 +85,12 @@ final class Firewall {
         return new Firewall(new ObjectMapper().readTree(json));
     }
 
-    /** A dormant table has no effect. Some versions of nft misname the flag, so any unknown flag counts. */
+    /** Whether the table may be disabled. Some versions of nft misname the flag "dormant", so unknown flags count. */
     private static boolean mayBeDormant(JsonNode table) {
         return !table.path("flags").toString().matches("(owner|persist|[\\[\\]\", ])*");
     }
 
-    /** The chain that certainly drops a packet, as in "inet filter input"; empty if none does. */
+    /** Returns the chain that is certain to drop the packet, such as "inet filter input"; empty if there is none. */
     Optional<String> dropping(FirewallPacket packet) {
         return hooked.stream()
                 .filter(chain -> chain.path("hook").asText().equals(packet.hook()) && concerns(chain, packet))
@@ -99,7 +99,7 @@ final class Firewall {
                 .findFirst();
     }
 
-    /** Whether every chain on a forwarded packet's path certainly accepts it. */
+    /** Whether every chain on a forwarded packet's path is certain to accept the packet. */
     boolean passes(FirewallPacket packet) {
         return hooked.stream()
                 .filter(chain -> FORWARD_HOOKS.contains(chain.path("hook").asText())
@@ -113,7 +113,7 @@ final class Firewall {
         return family.equals("inet") || (Set.of("ip", "ip6").contains(family) && packet.has(family));
     }
 
-    /** @param wanted the outcome to prove */
+    /** Evaluates a base chain with its policy. Returns {@code wanted} only if that outcome is certain. */
     private Outcome evaluate(JsonNode chain, FirewallPacket packet, Outcome wanted) {
         Outcome outcome = new FirewallWalk(rules, packet, wanted)
                 .through(key(chain, chain.path("name").asText()), 0);

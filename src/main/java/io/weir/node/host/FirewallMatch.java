@@ -30,7 +30,7 @@ enum FirewallMatch {
         FirewallMatch equal = equal(match.path("left"), match.path("right"), packet);
         return switch (match.path("op").asText()) {
             case "==", "in" -> equal;
-            // A packet that lacks the header does not match != either.
+            // In nftables, a packet that lacks the header matches neither == nor !=.
             case "!=" -> lacksHeader(match.path("left"), packet) ? NO : equal.not();
             default -> MAYBE;
         };

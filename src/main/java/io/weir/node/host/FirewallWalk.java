@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Follows a packet through nftables rules to prove one outcome. Returns that outcome only if it is certain. */
+/** Evaluates nftables rules for a packet, to find out whether a given outcome (accept or drop) is certain. */
 final class FirewallWalk {
 
     private static final int MAX_JUMPS = 32;
@@ -15,13 +15,12 @@ final class FirewallWalk {
     private static final Set<String> HARMLESS =
             Set.of("counter", "log", "mangle", "comment", "notrack", "ct helper", "ct timeout");
 
-    /** The result of a chain. */
     enum Outcome {
         ACCEPTED,
         DROPPED,
         /** The chain ended without a verdict: evaluation continues after the jump, or the policy applies. */
         ENDED,
-        /** A rule that cannot be evaluated may prevent the wanted outcome. */
+        /** The outcome is unknown, because it depends on a rule that cannot be evaluated. */
         UNSURE
     }
 
@@ -53,7 +52,7 @@ final class FirewallWalk {
         return Outcome.ENDED;
     }
 
-    /** Empty if evaluation continues with the next rule. */
+    /** Evaluates one rule. Returns empty if evaluation continues with the next rule. */
     private Optional<Outcome> apply(JsonNode rule, int jumps) {
         FirewallMatch matches = FirewallMatch.YES;
         for (JsonNode statement : rule.path("expr")) {
@@ -75,7 +74,7 @@ final class FirewallWalk {
         return mayStopPacket(rule) ? Optional.of(Outcome.UNSURE) : Optional.empty();
     }
 
-    /** Whether a rule without a verdict may still stop the packet, such as an iptables extension or a redirect. */
+    /** Whether a rule without a verdict may still stop the packet, as an iptables extension or a redirect can. */
     private boolean mayStopPacket(JsonNode rule) {
         JsonNode last = rule.path("expr").path(rule.path("expr").size() - 1);
         return wanted == Outcome.ACCEPTED
@@ -106,8 +105,8 @@ final class FirewallWalk {
     }
 
     /**
-     * Applies a verdict. Skips a rule that may match and has the wanted outcome: if the later rules also give that
-     * outcome, it does not matter whether this one matched.
+     * Applies a rule's verdict. If it is unknown whether the rule matches, but its verdict is the outcome to prove,
+     * evaluation continues: the outcome is certain if the later rules lead to it too.
      */
     private Optional<Outcome> decided(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

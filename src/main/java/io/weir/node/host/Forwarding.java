@@ -13,8 +13,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Finds interfaces on which IP forwarding was disabled. Weir enables it when it attaches an interface, because the data
- * path cannot look up routes without it.
+ * Finds interfaces on which IP forwarding was disabled. Weir enables forwarding when it attaches to an interface,
+ * because the data path cannot look up routes otherwise.
  *
  * @param sysctls reads a value below /proc/sys/net; returns an empty string if it does not exist
  * @param stacked returns the names of the devices on top of an interface
@@ -23,7 +23,7 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
 
     private static final String ALL_IPV6 = "ipv6/conf/all/forwarding";
 
-    /** Reads the calling thread's network namespace, with its current interfaces. */
+    /** Creates the check for the current interfaces of the calling thread's network namespace. */
     public static Forwarding ofThisHost() {
         List<NetworkLink> links = NetworkLink.all();
         return new Forwarding(
@@ -35,14 +35,13 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
                         .toList());
     }
 
-    /** Whether forwarding is disabled for an interface and address family. */
     public boolean isOff(String name, Family family) {
         return off(name, family).findAny().isPresent();
     }
 
     /**
-     * Returns one outage for each disabled setting. A stacked device's setting leaves the node ready, because most
-     * packets are forwarded before they reach that device.
+     * Returns one problem for each forwarding sysctl that is off. A sysctl of a stacked device, such as a macvlan, does
+     * not make the node unready, because most packets are forwarded before they reach that device.
      *
      * @param families the address families of the targets on other hosts
      */
@@ -65,7 +64,7 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
                 .toList();
     }
 
-    /** The setting to fix. For IPv6, writing {@code all} also sets every interface. */
+    /** Returns the first disabled sysctl. For IPv6, {@code all} comes first, because writing it sets the others. */
     private Stream<String> off(String name, Family family) {
         Stream<String> settings = family == Family.V4
                 ? Stream.of("ipv4/conf/" + name + "/forwarding")

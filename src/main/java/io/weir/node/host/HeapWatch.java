@@ -7,21 +7,21 @@ import java.lang.management.MemoryType;
 import java.time.Duration;
 
 /**
- * Keeps the heap small by starting garbage collections. The serial collector collects old objects only when the heap is
- * full, so a heap with 20 MB in use would grow to its limit and stay there. A collection takes less than a tenth of a
- * second, and packets do not wait for it.
+ * Keeps the heap small by triggering garbage collections. The serial collector collects old objects only when the heap
+ * is full, so a heap with 20 MB of live data would grow to its limit and stay there. A collection takes less than 100
+ * ms, and does not delay packets, which are forwarded in the kernel.
  */
 public final class HeapWatch {
 
     /** No collection is started while the old generation is smaller than this. */
     private static final long MIN_BYTES = 32L << 20;
 
-    /** Bytes in use after the last collection. */
+    /** The size of the old generation after the last collection, in bytes. */
     private long left;
 
     private HeapWatch() {}
 
-    /** Polls the old generation, if the collector has one. */
+    /** Checks the size of the old generation every second, if the garbage collector has one. */
     public static void start(Scheduler scheduler) {
         HeapWatch watch = new HeapWatch();
         ManagementFactory.getMemoryPoolMXBeans().stream()

@@ -25,21 +25,21 @@ import java.util.stream.Stream;
 /**
  * Finds the VIPs that VRRP has assigned to this host. Works without a running node.
  *
- * <p>The last role that keepalived reported may be stale, so the addresses on the interfaces decide. If keepalived is
- * not running, and it last reported STOP or nothing, the addresses are taken to be static.
+ * <p>The result is based on the addresses of the interfaces, because keepalived's last report may be stale. If
+ * keepalived is not running, and its last report was STOP or there is none, the addresses are assumed to be static.
  */
 public final class HeldVips {
 
     private static final String KEEPALIVED = "keepalived";
 
-    /** The kernel lists the protocol of a raw socket as its local port. */
+    /** Matches a VRRP socket in /proc/net/raw, where the protocol (112, or 0x70) appears as the local port. */
     private static final Pattern VRRP_SOCKET = Pattern.compile("(?m)^ *[0-9]+: [0-9A-F]+:0070 ");
 
     private HeldVips() {}
 
     /**
-     * Returns this host's VIPs that a pinned data path listens on. If the listeners' addresses are unknown, names the
-     * VRRP instances in the MASTER role instead. Empty if the host has no VIP.
+     * Returns the VIPs that are on this host and that the pinned data path listens on. If the listeners' addresses are
+     * unknown, returns the VRRP instances in the MASTER role instead.
      */
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
@@ -80,7 +80,7 @@ public final class HeldVips {
                         .toList();
     }
 
-    /** The listeners' addresses. Empty if nothing is pinned; an empty set if another version's pins cannot be read. */
+    /** Returns the listeners' addresses: no value if nothing is pinned, or an empty set if the pins are unreadable. */
     private static Optional<Set<Optional<IpAddress>>> listeners(Path pinPath) {
         try {
             return PinnedDataplane.open(pinPath).map(HeldVips::listeners);
@@ -103,8 +103,8 @@ public final class HeldVips {
     }
 
     /**
-     * Whether any program has a VRRP socket (IP protocol 112) in the calling thread's network namespace. The service's
-     * user can see sockets, but not other users' processes.
+     * Whether any program has a VRRP socket (IP protocol 112) in the calling thread's network namespace. This looks for
+     * sockets because the service user cannot see other users' processes.
      */
     public static boolean speaksVrrp() {
         return Stream.of("raw", "raw6")
@@ -112,10 +112,11 @@ public final class HeldVips {
                 .anyMatch(VRRP_SOCKET.asPredicate());
     }
 
-    /** A process of the keepalived that runs in the network namespace of this process. */
+    /** Finds a keepalived process that runs in the same network namespace as this process. */
     public static Optional<ProcessHandle> keepalived() {
         Optional<Path> here = namespace(ProcessHandle.current().pid());
-        return ProcessHandle.allProcesses() // any user can run a program of that name
+        // Check the owner as well as the name, because any user can run a program called keepalived.
+        return ProcessHandle.allProcesses()
                 .filter(process -> process.info()
                         .command()
                         .map(Path::of)
@@ -141,9 +142,7 @@ public final class HeldVips {
         return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(named));
     }
 
-    /**
-     * The addresses that keepalived moves; empty if it is not running, or if its file does not list them for certain.
-     */
+    /** Returns the VIPs in keepalived's file; empty if keepalived is not running or the list may be incomplete. */
     static Optional<Set<IpAddress>> moving() {
         return keepalived()
                 .map(HeldVips::fileOf)

@@ -48,7 +48,7 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
                 .collect(Collectors.toMap(NetworkLink::index, NetworkLink::name, (_, later) -> later)));
     }
 
-    /** @param links the names of the wanted interfaces, by index */
+    /** Returns the addresses of the given interfaces. {@code links} maps interface indices to names. */
     static List<Held> heldBy(Map<Integer, String> links) {
         return OwnAddresses.held().stream()
                 .flatMap(own -> {
@@ -59,14 +59,13 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
                 .toList();
     }
 
-    /** The names of the interfaces that have neighbours, by their indices. */
+    /** Returns the names of the Ethernet interfaces by index, excluding dummy interfaces. */
     static Map<Integer, String> ethernetLinks() {
         return NetworkLink.all().stream()
                 .filter(link -> link.hardwareType() == NetworkInterfaces.ARPHRD_ETHER && !link.isKind("dummy"))
                 .collect(Collectors.toMap(NetworkLink::index, NetworkLink::name, (_, later) -> later));
     }
 
-    /** Whether the address is local to this host. */
     public boolean has(IpAddress address) {
         return address.isLoopback() || all.contains(address);
     }
@@ -85,7 +84,7 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
         return Optional.ofNullable(ethernet.get(address));
     }
 
-    /** An interface whose network contains the address. */
+    /** Returns an Ethernet interface whose subnet contains the address. */
     Optional<String> linkOf(IpAddress address) {
         return networks.stream()
                 .filter(network -> network.contains(address))

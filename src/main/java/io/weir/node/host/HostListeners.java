@@ -13,13 +13,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Resolves listeners against this host's current interfaces, for the checks of the host. Each resolved listener has
- * explicit interfaces and at most one VIP.
+ * Determines on which of this host's current interfaces each listener receives traffic. In the result, each listener
+ * names its interfaces explicitly and has at most one VIP.
  */
 public final class HostListeners {
     private HostListeners() {}
 
-    /** The networks of each Ethernet interface, by interface name, without link-local ones. */
+    /** Returns the subnets of each Ethernet interface by interface name, excluding link-local subnets. */
     public static Map<String, Set<Cidr>> networks() {
         return HostAddresses.heldBy(HostAddresses.ethernetLinks()).stream()
                 .filter(held -> !held.address().isLinkLocal())
@@ -27,7 +27,7 @@ public final class HostListeners {
                         Held::interfaceName, Collectors.mapping(Held::network, Collectors.toSet())));
     }
 
-    /** Resolves all listeners. A proxy with several VIPs becomes one proxy per VIP. */
+    /** Fills in the interfaces of all listeners. A proxy with several VIPs becomes one proxy per VIP. */
     public static Desired resolved(Desired desired) {
         return new Desired(resolved(desired.proxies().stream()).toList(), desired.settings());
     }

@@ -38,7 +38,7 @@ public final class HostObstacles {
         this.paths = HostView.ofKernel().paths(targets(services(proxies.stream())));
     }
 
-    /** The services for which this host is a router. */
+    /** Returns the proxies in NAT mode, for which this host must act as a router. */
     private List<Service> routed() {
         return services(proxies.stream().filter(served -> served.proxy().option(ProxyOption.MODE) == Mode.NAT));
     }
@@ -49,7 +49,7 @@ public final class HostObstacles {
                 ofSources((sources, served) -> sources.of(served.proxy(), served.targets(), catchesReplies)));
     }
 
-    /** Warnings: clients can bypass the listeners, some clients cannot be served, or a failover would end connections. */
+    /** Warns if clients can bypass the listeners, some clients cannot be served, or a failover ends connections. */
     private List<String> risks() {
         List<String> exposed = settings.guards().protectTargets()
                 ? List.of()
@@ -69,7 +69,7 @@ public final class HostObstacles {
         }
     }
 
-    /** Checks a configuration before it is started. Does not resolve host names. */
+    /** Checks the host for a configuration that is not running yet. Does not resolve host names. */
     public static List<Finding> beforeStart(Desired desired) {
         Set<String> listening = HostListeners.interfaces(desired);
         Predicate<String> catchesReplies = name -> listening.contains(name)
@@ -86,7 +86,7 @@ public final class HostObstacles {
         return fixed(desired).risks();
     }
 
-    /** Checks a pinned data path. Does not resolve host names. */
+    /** Checks the host for a data path that is attached to these interfaces. Does not resolve host names. */
     public static List<String> of(Desired desired, Set<String> attached) {
         HostObstacles check = fixed(desired);
         Set<Family> families = HostAddresses.read().remoteFamilies(targets(check.routed()));
@@ -94,12 +94,12 @@ public final class HostObstacles {
         return and(forwardingOff.stream().map(Outage::text).toList(), check.obstacles(attached::contains));
     }
 
-    /** Checks a running node. Omits what is reported as an outage, and never throws. */
+    /** Checks the host for a running node. Omits the problems that the node reports elsewhere. Never throws. */
     public static List<String> of(Snapshot snapshot) {
         return found(snapshot, check -> check.obstacles(attached(snapshot)::contains));
     }
 
-    /** Checks a node that has just started, including the warnings. Never throws. */
+    /** Checks the host for a node that has just started, and includes warnings in the result. Never throws. */
     public static List<String> atStart(Snapshot snapshot) {
         return found(snapshot, check -> and(check.obstacles(attached(snapshot)::contains), check.risks()));
     }
@@ -107,7 +107,7 @@ public final class HostObstacles {
     private static List<String> found(Snapshot snapshot, Function<HostObstacles, List<String>> finding) {
         try {
             return finding.apply(new HostObstacles(snapshot.settings().orElse(Settings.DEFAULT), served(snapshot)));
-        } catch (RuntimeException failed) { // such as too many open files
+        } catch (RuntimeException failed) { // for example, too many open files
             return List.of("cannot look for settings of this host that stop traffic: " + failed.getMessage());
         }
     }

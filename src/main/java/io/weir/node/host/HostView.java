@@ -14,18 +14,16 @@ import java.util.stream.Collectors;
 /** Reads this host's interfaces and routes from the kernel. The methods can fail transiently. */
 public interface HostView {
 
-    /** All interface indices, by interface name. */
     Map<String, Integer> interfaces();
 
-    /** See {@link HostListeners#networks}. */
+    /** Returns the subnets of each Ethernet interface, by interface name. */
     default Map<String, Set<Cidr>> networks() {
         return Map.of();
     }
 
-    /** The interface that leads to each target. A target without a route is absent. */
+    /** Returns the outgoing interface for each target. Targets without a route are omitted. */
     Map<Endpoint, String> paths(Set<Endpoint> targets);
 
-    /** The addresses of this host's interfaces. */
     default Set<IpAddress> addresses() {
         return Set.of();
     }

@@ -18,23 +18,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports to the engine which interfaces exist and which one leads to each target: at the start, when the kernel
- * reports a change of links, addresses, routes or neighbours, and when the targets change. No other class listens for
- * network changes.
+ * Reports to the engine which interfaces exist and which interface leads to each target. It reports at startup, when
+ * the targets change, and when the kernel announces a change of links, addresses, routes or neighbours. No other class
+ * listens for network changes.
  */
 public final class HostWatch implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to poll for new targets. Until a target's interface is known, its replies are handled on egress instead
-     * of ingress.
+     * How often to poll for new targets. Until the interface to a new target is known, the data path handles the
+     * target's replies at TC egress instead of ingress.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
-    /**
-     * The kernel sends no event for some changes, such as other processes' XDP programs, so interfaces are also polled.
-     */
+    /** How often to poll interfaces. Some changes, such as another tool's XDP program, cause no kernel event. */
     private static final int INTERFACE_POLL_SECONDS = 30;
 
     /** Network changes come in bursts. All changes within this time are handled together. */
@@ -51,17 +49,14 @@ public final class HostWatch implements AutoCloseable {
     private volatile boolean mustRetry;
     private int polls;
 
-    /** @param reported called after each report, with the present targets; must not block */
+    /** @param reported called with the current targets after each report to the engine; must not block */
     public HostWatch(Engine engine, HostView host, Consumer<Set<Endpoint>> reported) {
         this.engine = engine;
         this.host = host;
         this.reported = reported;
     }
 
-    /**
-     * @param targets the initial targets, whose interfaces are looked up at once so that their first replies are
-     *     handled
-     */
+    /** Starts watching. Looks up the routes to the initial targets at once, so that their first replies are handled. */
     public HostWatch start(Set<Endpoint> targets) {
         initialTargets = targets;
         try {
@@ -83,8 +78,8 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Can fail because an interface disappears during the lookup, or because no file descriptor is free. The next
-     * attempt follows within a second.
+     * Reports the interfaces and routes to the engine. If an interface disappears during the lookup, or no file
+     * descriptor is free, the report is retried within a second.
      */
     private synchronized void reportAll() {
         try {
@@ -119,7 +114,10 @@ public final class HostWatch implements AutoCloseable {
         reported.accept(targets);
     }
 
-    /** A target on a loopback address is left out, because no peer can have a connection to it. */
+    /**
+     * Returns the interface on which each target's replies arrive, which is lo for a target on this host. Targets on
+     * loopback addresses are omitted, because no peer can have a connection to them.
+     */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));
         Set<IpAddress> own = host.addresses();

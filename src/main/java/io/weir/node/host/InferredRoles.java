@@ -15,9 +15,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Infers the VRRP roles from keepalived's file: this host is the master of an instance if it has one of its addresses.
- * FAULT cannot be distinguished from BACKUP. Needs no privileges, because it is the fallback for a FIFO that only root
- * may read.
+ * Infers the VRRP roles from keepalived's configuration: this host is the master of an instance if it has one of the
+ * instance's addresses. FAULT cannot be distinguished from BACKUP. This class needs no privileges, because it is the
+ * fallback when only root may read keepalived's notify FIFO.
  */
 public final class InferredRoles implements VipWatch.Inference {
 
@@ -38,8 +38,8 @@ public final class InferredRoles implements VipWatch.Inference {
     }
 
     /**
-     * Finds the keepalived file that names this FIFO. Also tries the default file, because the service cannot see other
-     * users' processes.
+     * Finds the keepalived configuration file that names this FIFO. Also tries the default path, because the Weir
+     * service cannot see the command lines of other users' processes.
      */
     private static Optional<KeepalivedFile> file(Path fifo) {
         Stream<List<String>> commands = ProcessHandle.allProcesses().flatMap(process -> keepalived(process.pid()));
@@ -52,7 +52,7 @@ public final class InferredRoles implements VipWatch.Inference {
                 .findFirst();
     }
 
-    /** The command line of a process, if it is a trusted keepalived. */
+    /** Returns the command line of a process if the process is keepalived and runs as a trusted user. */
     private static Stream<List<String>> keepalived(long pid) {
         List<String> words =
                 List.of(KernelFile.text("/proc/" + pid + "/cmdline").split("\0", -1));

@@ -13,15 +13,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An address on which the node's process listens.
+ * An address on which the Weir process itself listens, with the configuration keys that set it.
  *
  * @param section the section of the settings, such as {@code :metrics}
- * @param addressKey the key of the address in that section
- * @param portKey the key of the port
  */
 public record ListeningAddress(String section, String addressKey, String portKey, IpAddress address, int port) {
 
-    /** Returns the addresses of the enabled services. */
+    /** Returns the addresses of the admin API, the metrics server and the cluster port, if they are enabled. */
     public static List<ListeningAddress> of(ControlPlane control) {
         AdminApi admin = control.adminApi();
         ControlPlane.Metrics metrics = control.metrics();
@@ -40,7 +38,7 @@ public record ListeningAddress(String section, String addressKey, String portKey
         return all;
     }
 
-    /** Whether this host has the address, or allows binding to foreign ones ({@code ip_nonlocal_bind}). */
+    /** Whether this host has the address, or allows binding to any address ({@code ip_nonlocal_bind}). */
     public boolean isOfThisHost() {
         return binds(0);
     }
@@ -50,7 +48,7 @@ public record ListeningAddress(String section, String addressKey, String portKey
         return binds(port);
     }
 
-    /** Tries to bind. With SO_REUSEADDR, a socket that does not listen blocks no other socket. */
+    /** Tries to bind. The test socket does not listen and has SO_REUSEADDR, so it never blocks a real server. */
     private boolean binds(int to) {
         try (SocketChannel socket = SocketChannel.open()) {
             socket.setOption(StandardSocketOptions.SO_REUSEADDR, true)

@@ -24,7 +24,7 @@ public final class NextHopWatch implements AutoCloseable {
 
     private static final int POLL_SECONDS = 15;
 
-    /** A router can have a million changing routes, so each scan is followed by a pause this many times as long. */
+    /** The pause after a scan of the routes, as a multiple of its duration. A router can have a million routes. */
     private static final int PAUSE_FACTOR = 20;
 
     private static final long MIN_PAUSE_MS = 200;
@@ -39,7 +39,7 @@ public final class NextHopWatch implements AutoCloseable {
         this.neighbours = new NextHopNeighbours(pinPath);
     }
 
-    /** Starts the background task. The first scan follows the first call of {@link #changed}. */
+    /** Starts the background task. Routes are not scanned until {@link #changed} is first called. */
     public NextHopWatch start() {
         scheduler.loop("next-hops", this::follow);
         return this;
@@ -78,7 +78,7 @@ public final class NextHopWatch implements AutoCloseable {
         }
     }
 
-    /** Stops the task. The kernel keeps the MAC addresses resolved without it. */
+    /** Stops the background task. The kernel continues to refresh the neighbour entries on its own. */
     @Override
     public void close() {
         scheduler.close();

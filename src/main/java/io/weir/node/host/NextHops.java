@@ -76,7 +76,7 @@ final class NextHops {
         }
     }
 
-    /** IPv6 reports each path of a multipath route as a separate route, so equal routes are merged. */
+    /** Returns the better route. Merges equal routes, because IPv6 reports each multipath hop as its own route. */
     private static Best better(Best best, Route route) {
         if (best.isAsGoodAs(route)) {
             List<Hop> all = new ArrayList<>(best.hops());
@@ -86,7 +86,7 @@ final class NextHops {
         return best.isWorseThan(route) ? new Best(route.prefixLength(), route.priority(), route.hops()) : best;
     }
 
-    /** Returns all next hops. Call it after all routes were added. */
+    /** Returns all next hops. Call this after all routes have been added. */
     Set<NextHop> all() {
         Set<NextHop> all = new HashSet<>(found);
         bestRoutes.forEach((lookup, best) -> best.hops().stream()

@@ -21,7 +21,7 @@ public final class NodeSummary {
                 + Plural.of(targets.size(), "target")
                 + (without == 0 ? "" : ", " + without + " of them without new connections");
         return snapshot.unattached()
-                .flatMap(why -> why.lines().findFirst()) // the verifier's text may follow
+                .flatMap(why -> why.lines().findFirst()) // omit the verifier's log
                 .map(why -> summary + "; " + why)
                 .orElse(summary);
     }

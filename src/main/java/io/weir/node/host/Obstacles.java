@@ -19,9 +19,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Finds host settings that certainly block traffic, and says how to fix them. The firewall affects only packets that
- * pass the kernel's network stack: those to targets on this host, and replies on interfaces without the data path. All
- * other packets bypass it.
+ * Finds host settings that are certain to block traffic, and says how to fix them. Most packets bypass the firewall,
+ * because the data path forwards them. The firewall sees only packets to targets on this host, and replies that arrive
+ * on interfaces without the data path.
  */
 public final class Obstacles {
 
@@ -31,7 +31,6 @@ public final class Obstacles {
     private final List<Held> addresses;
     private final Forwarding kernel;
 
-    /** A proxy's listener and its targets. */
     public record Service(Listen listen, Set<Endpoint> targets) {}
 
     Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwarding kernel) {
@@ -45,13 +44,13 @@ public final class Obstacles {
         return new Obstacles(Firewall.ofThisHost(), HostAddresses.held(), Forwarding.ofThisHost());
     }
 
-    /** Returns the check for targets that the same firewall leaves exposed. */
+    /** Returns the check that finds targets which this host's firewall leaves directly reachable by clients. */
     public ExposedTargets exposedTargets() {
         return ExposedTargets.behind(firewall);
     }
 
     /**
-     * Returns one line for each obstacle to these services.
+     * Returns one message for each host setting that blocks these services.
      *
      * @param paths the interface that leads to each target
      * @param catchesReplies whether the data path handles replies on an interface
@@ -87,7 +86,7 @@ public final class Obstacles {
                 FirewallPacket.input(family, "tcp", from, Optional.of(port)));
     }
 
-    /** Returns advice if the firewall drops VRRP adverts, which makes both nodes take the VIPs. */
+    /** Returns advice if the firewall drops VRRP advertisements, which would make both nodes take the VIPs. */
     public Optional<String> ofAdverts(String from, Family family) {
         return droppedInput(
                 "VRRP adverts", "meta l4proto 112", FirewallPacket.input(family, "vrrp", from, Optional.empty()));
@@ -124,7 +123,7 @@ public final class Obstacles {
                         Optional.of(target.orPort(listen.port()).port())));
     }
 
-    /** conntrack has not seen the request, so it classifies a TCP reply as invalid. */
+    /** Describes a target's replies. conntrack classifies TCP replies as invalid, because it never saw the request. */
     private static Need replying(String by, Listen listen, String to, Endpoint target) {
         return new Need(
                 "the replies of the target " + target + ", which the data path does not take on " + by,
@@ -140,13 +139,16 @@ public final class Obstacles {
                         protocol.equals("tcp") ? "invalid" : "new"));
     }
 
-    /** The target's ports in nft's syntax. The sample packet uses only the first. */
+    /** Returns the target's ports in nft's syntax, for the suggested rule. */
     private static String ports(Listen listen, Endpoint target) {
         String ports = target.hasPort() ? target.portText() : listen.portsText();
         return ports.contains(",") ? "{ " + ports + " }" : ports;
     }
 
-    /** A listener for TCP and UDP often needs only one of them, so it counts as blocked only if both are dropped. */
+    /**
+     * Returns advice if the firewall drops the traffic. A listener for both TCP and UDP counts as blocked only if both
+     * protocols are dropped, because its clients often use only one.
+     */
     private Optional<String> dropped(Listen listen, Need need) {
         Optional<String> chain = Optional.empty();
         for (Protocol protocol : listen.protocols()) {
@@ -163,8 +165,8 @@ public final class Obstacles {
     }
 
     /**
-     * With {@code arp_ignore}, the kernel does not answer ARP for a VIP that is on another interface. That matters if
-     * the VIP is in the clients' own network.
+     * Returns advice if {@code arp_ignore} stops the kernel from answering ARP for a VIP that is assigned to another
+     * interface. This matters only if the VIP is in the clients' own subnet.
      */
     private Optional<String> unanswered(Listen listen, String name) {
         Optional<IpAddress> vip = listen.address().filter(address -> address.family() == Family.V4);

@@ -4,10 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Consumer;
 
-/**
- * The open resources of a node. They are closed in reverse order when the node stops, or when a later one cannot be
- * opened.
- */
+/** The open resources of a node. They are closed in reverse order when the node stops or fails to start. */
 public final class OpenResources implements AutoCloseable {
 
     private final Deque<Runnable> open = new ArrayDeque<>();
@@ -18,7 +15,7 @@ public final class OpenResources implements AutoCloseable {
     }
 
     /**
-     * Closes all resources, also when one of them fails.
+     * Closes all resources, even if closing one of them throws an exception.
      *
      * @throws RuntimeException the first failure
      */

@@ -13,21 +13,22 @@ public final class OwnAddress {
     private OwnAddress() {}
 
     /**
-     * Whether a packet from this address can only come from this host. The kernel drops packets that arrive from outside with one of
-     * its own addresses as their source. Other containers and network namespaces on the machine have addresses of their own.
+     * Whether a packet with this source address can only come from this host. The address cannot be spoofed, because
+     * the kernel drops incoming packets that have a local source address. Other containers and network namespaces on
+     * the machine do not count as this host.
      *
-     * @return false if the kernel cannot be asked
+     * @return false if the kernel cannot be queried
      */
     public static boolean is(IpAddress address) {
         if (address.isLoopback()) {
             return true;
         }
         if (address.isLinkLocal()) {
-            return false; // a neighbour on another link can have the same one
+            return false; // a neighbour on another link can have the same link-local address
         }
         try (RoutingTable routes = new RoutingTable()) {
             return routes.isOwn(address.bytes());
-        } catch (RuntimeException failed) { // such as too many open files
+        } catch (RuntimeException failed) { // for example, too many open files
             LOG.debug("cannot find out whether {} is an address of this host: {}", address, failed.getMessage());
             return false;
         }

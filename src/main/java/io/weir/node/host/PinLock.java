@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.zip.CRC32;
 
 /**
- * The lock that lets only one process write to a pinned data path. Files in a BPF file system cannot be locked, so each
- * pin path has one byte in a lock file under /run.
+ * The lock that lets only one process write to a pinned data path. Files in a BPF file system cannot be locked, so the
+ * process locks one byte of a file under /run instead. Each pin path has its own byte.
  */
 public final class PinLock implements AutoCloseable {
 
@@ -26,10 +26,7 @@ public final class PinLock implements AutoCloseable {
         this.lock = lock;
     }
 
-    /**
-     * @throws IllegalStateException if another process has the lock (the message names it), if this process has it, or
-     *     if the lock file cannot be used
-     */
+    /** @throws IllegalStateException if the lock is already held, by this or another process, or cannot be used */
     public static PinLock acquire(Path pinPath) {
         requireOwn(pinPath);
         long position = position(pinPath);
@@ -58,7 +55,7 @@ public final class PinLock implements AutoCloseable {
         }
     }
 
-    /** Checks ownership before symlinks are followed, because any user may create them in a BPF file system. */
+    /** Checks the pin path's owner before following symlinks, which any user can create in a BPF file system. */
     private static void requireOwn(Path pinPath) {
         try {
             OwnFiles.close(pinPath);

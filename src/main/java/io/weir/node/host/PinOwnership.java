@@ -19,10 +19,7 @@ public final class PinOwnership {
         this.isNew = isEmpty(path);
     }
 
-    /**
-     * Whether nothing is pinned there. The directory may exist, because root may have created it for the service's
-     * user.
-     */
+    /** Whether nothing is pinned under the path. An empty directory may exist if root created it for the service. */
     public static boolean isEmpty(Path path) {
         if (!Files.isDirectory(path)) {
             return !Files.exists(path);
@@ -39,7 +36,7 @@ public final class PinOwnership {
         return new PinOwnership(path, PinLock.acquire(path));
     }
 
-    /** Whether a data path was pinned already. */
+    /** Whether a data path was already pinned when this process started. */
     public boolean isAdopted() {
         return !isNew;
     }

@@ -28,7 +28,7 @@ public final class Reachability {
 
     private static Optional<String> connect(InetSocketAddress to) {
         try (Socket socket = new Socket()) {
-            // A reset replaces the last ACK of the handshake, or MySQL would count a failed login against this host.
+            // Send a reset instead of the handshake's last ACK. Otherwise a MySQL server would count a failed login.
             socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
             socket.setSoLinger(true, 0);
             socket.connect(to, TIMEOUT_MS);

@@ -13,18 +13,22 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A file that states whether this host may have the VIPs: {@code ready}, or {@code not-ready} and the reason. The VRRP
- * daemon reads it every second with {@code weir-ready}, which starts no JVM. The file stays when the node stops or
- * crashes, because the data path keeps forwarding. A node is ready when the data path is attached to the interfaces of
- * all listeners, and when the node was in sync with its peers once since the data path was loaded. A node that restarts
- * over a running data path stays ready, because that data path already has the connections. It is not ready in
- * standby, or while its host can serve no client.
+ * daemon reads the file every second with the script {@code weir-ready}, which starts no JVM. The file stays when the
+ * node stops or crashes, because the data path keeps forwarding.
+ *
+ * <p>A node is ready if the data path is attached to the interfaces of all listeners, and has received the peers'
+ * connections at least once since it was loaded. A restart of the process therefore keeps the node ready. A node is not
+ * ready in standby, or while its host can serve no client.
  */
 public final class ReadyFile implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReadyFile.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-    /** The end of the first sync sends no event, and until it is noticed the host cannot take over. */
+    /**
+     * The poll interval until the first sync with the peers ends. It is short because the host cannot take over before
+     * the end is noticed, and no event signals it.
+     */
     private static final Duration SYNC_POLL_INTERVAL = Duration.ofMillis(50);
 
     private static final String READY = "ready";
@@ -40,8 +44,8 @@ public final class ReadyFile implements AutoCloseable {
     private volatile Optional<String> reason = Optional.empty();
 
     /**
-     * @param outOfSync the reason why the node is not in sync with its peers; empty if it is
-     * @param standstill another reason why this host may not take VIPs, such as standby; empty if there is none
+     * @param outOfSync supplies the reason why the node is not in sync with its peers, or empty
+     * @param standstill supplies any other reason why this host may not take VIPs, such as standby
      */
     public ReadyFile(
             Path pinPath,
@@ -64,8 +68,9 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     /**
-     * Removes the ready file if no data path is attached. A node without proxies, such as the one that the package starts, is ready
-     * without synchronizing with peers, so the next node must not inherit that state. Must be called before the data path is attached, because {@code weir-ready} needs only the links and this file.
+     * Removes the ready file if no data path is attached. The file may be left from a node without proxies, such as the
+     * one that the package starts, which is ready without syncing with peers. Call this before attaching the data path,
+     * because {@code weir-ready} reports readiness as soon as the BPF links and this file exist.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {
@@ -97,12 +102,11 @@ public final class ReadyFile implements AutoCloseable {
         }
     }
 
-    /** Why this host may not have the VIPs, as of the last update; empty if it may. */
+    /** Returns why this host may not have the VIPs, as of the last update; empty if the host is ready. */
     public Optional<String> reason() {
         return reason;
     }
 
-    /** Updates the file now. */
     public synchronized void update() {
         Optional<String> why = whyNot();
         reason = why;
@@ -135,7 +139,7 @@ public final class ReadyFile implements AutoCloseable {
         return snapshot.unattached();
     }
 
-    /** Stops the updates. The file stays. */
+    /** Stops updating the file, but does not remove it. */
     @Override
     public void close() {
         thread.interrupt();

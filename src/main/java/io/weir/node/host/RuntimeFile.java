@@ -10,13 +10,13 @@ import java.util.stream.Stream;
 
 /**
  * The files that a node keeps in {@code /run/weir}. Released versions and shell scripts read them, so their names and
- * line formats are fixed. A name contains the pin path: as {@link PinLock#position} ({@code %1$}), or with each slash
- * written as {@code %2f} ({@code %2$}), which a shell script can compute.
+ * line formats are fixed. Each name identifies the pin path: {@code %1$} is its hash ({@link PinLock#position}), and
+ * {@code %2$} is the path with each slash written as {@code %2f}, which a shell script can compute.
  */
 public enum RuntimeFile {
-    /** See {@link ReadyFile}. keepalived's scripts may run as any user. */
+    /** Whether this host may have the VIPs. All users can read it, because keepalived's scripts may run as any user. */
     READY("ready/%2$s", OwnFiles.FOR_ALL, 1),
-    /** See {@link VipFile}. */
+    /** The addresses that keepalived should move to the master. See {@link VipFile}. */
     VIPS("vips/%2$s", OwnFiles.FOR_ALL, 4),
     /** The VRRP roles that keepalived last reported. */
     ROLES("vips-%1$d", OwnFiles.FOR_ALL, 1),
@@ -26,9 +26,9 @@ public enum RuntimeFile {
     CONFIG_PROBLEMS("config-%1$d", OwnFiles.FOR_GROUP, 1),
     /** The health and recovery state of the targets. */
     HEALTH("health-%1$08x", OwnFiles.FOR_ALL, 256),
-    /** A copy of the running revision. */
+    /** A copy of the configuration revision that the node is running. */
     RUNNING_REVISION("running-%1$08x", OwnFiles.FOR_GROUP, 256),
-    /** See {@link StandbyFile}. */
+    /** Keeps the node in standby until the next reboot. See {@link StandbyFile}. */
     STANDBY("standby-%1$08x", OwnFiles.FOR_ALL, 1),
     /** The result of the last reload. */
     RELOAD("reload-%1$d", OwnFiles.FOR_OWNER, 64);
@@ -52,7 +52,6 @@ public enum RuntimeFile {
         return at(path(pinPath));
     }
 
-    /** Returns a file of this kind at the given path. */
     public LineFile at(Path path) {
         return new LineFile(path, permissions, maxMegabytes << 20);
     }

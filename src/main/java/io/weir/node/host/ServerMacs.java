@@ -15,8 +15,9 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Finds the MAC addresses of a VIP's other servers, if the VIP uses direct server return without a tunnel and has a server on this
- * host. A frame for the VIP from one of these addresses has already been balanced. {@link NextHopWatch} keeps these neighbours resolved.
+ * Finds the MAC addresses of the remote servers of a VIP that also has a server on this host, in direct server return
+ * without a tunnel. The data path needs them because a frame for the VIP from such an address has already been
+ * balanced. {@link NextHopWatch} keeps these neighbours resolved.
  */
 public final class ServerMacs {
 
@@ -24,10 +25,9 @@ public final class ServerMacs {
 
     private final Consumer<Map<IpAddress, List<byte[]>>> dataplane;
 
-    /** A server keeps its last MAC address while it is down, because it may return when this process is not running. */
+    /** The last known MAC addresses. Entries of down servers are kept, as they may return while Weir is stopped. */
     private final Map<IpAddress, byte[]> known = new HashMap<>();
 
-    /** @param dataplane receives the MAC addresses by VIP */
     public ServerMacs(Consumer<Map<IpAddress, List<byte[]>>> dataplane) {
         this.dataplane = dataplane;
     }
@@ -48,7 +48,7 @@ public final class ServerMacs {
         return servers;
     }
 
-    /** Reads the neighbour table and writes the result. Until there is a configuration, an earlier process's entries stay. */
+    /** Writes the servers' MAC addresses to the data path. Does nothing until a configuration has been applied. */
     public synchronized void update(Snapshot snapshot) {
         if (snapshot.settings().isEmpty()) {
             return;

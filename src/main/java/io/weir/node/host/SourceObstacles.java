@@ -29,7 +29,7 @@ record SourceObstacles(
         Map<Endpoint, String> paths,
         Function<Endpoint, Optional<RoutesToTargets.Route>> routes) {
 
-    /** If a listener has more ports than this, its VIP has too few left for source ports. */
+    /** If a listener uses more ports than this, too few ports remain to use its VIP as a NAT source address. */
     private static final int MAX_PORTS = 32_768;
 
     /** Returns one line for each problem that stops traffic. */
@@ -51,7 +51,10 @@ record SourceObstacles(
                 .flatMap(lines -> lines);
     }
 
-    /** A target that has the VIP itself cannot reply to that address, and drops packets from it as spoofed. */
+    /**
+     * Reports if this host uses the VIP as its source address towards direct server return targets. Such a target has
+     * the VIP itself, so it cannot reply to that address, and drops the packets as spoofed.
+     */
     private Stream<String> reachedFromVip(Proxy proxy, Set<Endpoint> targets) {
         return proxy.listen().address().stream()
                 .filter(vip -> proxy.directReturn().isPresent()
@@ -64,8 +67,8 @@ record SourceObstacles(
     }
 
     /**
-     * Finds tunnel sources that this host lacks. Health checks use the host's own address, so they would not notice
-     * that such packets are filtered, or that ICMP errors for them are lost.
+     * Finds tunnel source addresses that this host does not have. Tunnel packets from such an address may be filtered,
+     * and ICMP errors for them are lost. Health checks would not notice, because they use the host's own address.
      */
     private Stream<String> foreignTunnelSources(Proxy proxy) {
         return proxy.sourceAddresses(settings).stream()
@@ -74,7 +77,7 @@ record SourceObstacles(
                         + ", which is no address of this host: add it, or take it out of :source-addresses");
     }
 
-    /** Direct server return by MAC address needs on-link targets: a router would send the packet back to the VIP. */
+    /** Finds off-link targets in direct server return by MAC. A router would send their packets back to the VIP. */
     private Stream<String> offLink(Proxy proxy, Set<Endpoint> targets) {
         return targets.stream()
                 .filter(target -> proxy.directReturn().equals(Optional.of(DirectReturn.BY_MAC))
@@ -106,7 +109,7 @@ record SourceObstacles(
             return Optional.of(proxy.name() + " listens on most ports of " + address
                     + ", and leaves few for source ports: write :source-addresses with another address");
         }
-        // A backup has neither the VIP nor the source addresses that move with it.
+        // Skip the check below on a VRRP backup, which has neither the VIP nor the source addresses.
         boolean serves = settings.bgp().enabled()
                 || proxy.listen()
                         .address()
@@ -122,9 +125,9 @@ record SourceObstacles(
     }
 
     /**
-     * Returns problems that affect only some clients, or only a failover.
+     * Returns problems that affect only some clients, or that appear only in a failover.
      *
-     * @param moving the addresses that keepalived moves, if its file is known
+     * @param moving supplies the addresses that keepalived moves, if its configuration is known
      */
     Stream<String> risks(Proxy proxy, Set<Endpoint> targets, Supplier<Optional<Set<IpAddress>>> moving) {
         boolean hasPeer = settings.control().cluster().enabled()
@@ -156,7 +159,7 @@ record SourceObstacles(
                                 .anyMatch(route -> route.source().equals(address)));
     }
 
-    /** A target replies directly to clients on its own link, bypassing the load balancer. */
+    /** Warns if clients share a subnet with a target, which would reply to them directly and bypass the NAT. */
     private Optional<String> missingHairpin(Proxy proxy, Set<Endpoint> targets) {
         return targets.stream()
                 .filter(target -> !proxy.translatesSource()

@@ -48,7 +48,7 @@ public final class SourceUses {
         }
     }
 
-    /** Omits targets on this host, which see the clients' own addresses. */
+    /** Returns the source addresses of one proxy. Omits targets on this host, which see the clients' addresses. */
     static List<SourceUse> of(
             Proxy proxy,
             Settings settings,

@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The file whose presence keeps a node in standby, also after a reboot. It is empty, so that a full disk has room for it.
+ * A marker file that keeps a node in standby, even after a reboot. It is empty, so that it fits on a full disk.
  *
  * @param untilReboot the fallback in the runtime directory, used if {@code path} cannot be created
  */
@@ -28,7 +28,7 @@ public record StandbyFile(Path path, Path untilReboot) {
         OwnFiles.replace(untilReboot, "", OwnFiles.FOR_ALL);
     }
 
-    /** Returns when the change is on disk, because a reboot may follow at once. */
+    /** Creates or removes the file, and syncs the directory before returning, because a reboot may follow at once. */
     public void set(boolean standby) throws IOException {
         if (!standby && Files.exists(untilReboot)) {
             OwnFiles.remove(untilReboot);

@@ -9,7 +9,7 @@ public final class StateDirectory {
 
     private StateDirectory() {}
 
-    /** Each pin path belongs to a separate node, so a non-default pin path adds a suffix to the name. */
+    /** Returns the path of a state file. A non-default pin path adds a suffix, so that nodes do not share files. */
     public static Path file(String name, Path pinPath) {
         Path directory = Optional.ofNullable(System.getenv("STATE_DIRECTORY"))
                 .map(Path::of)

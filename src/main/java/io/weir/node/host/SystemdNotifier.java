@@ -71,7 +71,7 @@ public final class SystemdNotifier implements AutoCloseable {
         }
     }
 
-    /** Returns the current status, or the last one after a failure, so that the watchdog messages continue. */
+    /** Returns the status text. On failure, returns the last text sent, so that the watchdog messages continue. */
     private String now() {
         try {
             return status.get();
@@ -102,7 +102,7 @@ public final class SystemdNotifier implements AutoCloseable {
         }
     }
 
-    /** Sends a message, with the status if that has changed. */
+    /** Sends a message to systemd, and appends the status text if it has changed. */
     private void send(String message) {
         sending.lock();
         try {

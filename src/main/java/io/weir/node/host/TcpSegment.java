@@ -23,13 +23,13 @@ public record TcpSegment(IpAddress source, int sourcePort, IpAddress destination
     public byte[] packet(int flags, int sequence) {
         int header = ipHeaderBytes(source.family());
         ByteBuffer packet = ByteBuffer.allocate(header + TCP_BYTES);
-        if (source.family() == Family.V4) { // RFC 791, 3.1
+        if (source.family() == Family.V4) { // the IPv4 header: RFC 791, section 3.1
             packet.putInt(0x45 << 24 | packet.capacity())
                     .putInt(0)
                     .put(HOPS)
                     .put(TCP)
                     .putShort((short) 0);
-        } else { // RFC 8200, 3
+        } else { // the IPv6 header: RFC 8200, section 3
             packet.putInt(6 << 28).putShort((short) TCP_BYTES).put(TCP).put(HOPS);
         }
         int addresses = packet.position();
@@ -39,7 +39,8 @@ public record TcpSegment(IpAddress source, int sourcePort, IpAddress destination
                 .putInt(sequence)
                 .putInt(0);
         packet.putShort((short) ((TCP_BYTES / 4) << 12 | flags)).putShort(Short.MAX_VALUE);
-        int sum = TCP + TCP_BYTES; // with the addresses, the pseudo-header of RFC 9293, 3.1
+        // The pseudo-header (RFC 9293, section 3.1) has the protocol and length. The loop adds its addresses.
+        int sum = TCP + TCP_BYTES;
         for (int at = addresses; at < packet.capacity(); at += 2) {
             sum += packet.getChar(at);
             sum = (sum & 0xffff) + (sum >> 16);

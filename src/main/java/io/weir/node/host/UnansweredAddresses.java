@@ -14,9 +14,9 @@ public final class UnansweredAddresses {
     private UnansweredAddresses() {}
 
     /**
-     * Starts address resolution for the on-link addresses that this host does not have. Does not block.
+     * Starts ARP or neighbour discovery for the on-link addresses that this host does not have. Does not block.
      *
-     * @return the addresses that an earlier call has not resolved
+     * @return the addresses that are still unresolved since an earlier call
      */
     public static Set<IpAddress> ask(Set<IpAddress> addresses, HostAddresses host) {
         Map<IpAddress, Integer> links = new HashMap<>();

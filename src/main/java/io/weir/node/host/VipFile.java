@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lists the addresses that belong on the VRRP master, one {@code ADDRESS/BITS INTERFACE} per line: the on-link VIPs and
- * source addresses. keepalived's script {@code weir-vips} adds and removes them. The file outlives this process, so a
- * failover needs no JVM.
+ * A file that lists the addresses that the VRRP master must have: the on-link VIPs and source addresses. Each line is
+ * {@code ADDRESS/BITS INTERFACE}. keepalived runs the script {@code weir-vips} to add and remove the addresses. The
+ * file outlives this process, so a failover needs no JVM.
  */
 public final class VipFile implements AutoCloseable {
 
@@ -29,7 +29,7 @@ public final class VipFile implements AutoCloseable {
     private final Supplier<Set<String>> nodes;
     private final Scheduler scheduler = new Scheduler();
 
-    /** @param nodes the own addresses of the cluster's nodes, which must not move */
+    /** @param nodes supplies the fixed addresses of the cluster's nodes, which keepalived must never move */
     public VipFile(Path pinPath, Supplier<Snapshot> snapshots, Supplier<Set<String>> nodes) {
         this.file = RuntimeFile.VIPS.of(pinPath);
         this.snapshots = snapshots;
@@ -52,7 +52,7 @@ public final class VipFile implements AutoCloseable {
         file.update(lines, "new VIPs do not reach keepalived");
     }
 
-    /** Ignores /32 and /128 networks, which only the master has, so that both nodes list the same addresses. */
+    /** Builds the lines. Ignores /32 and /128 subnets, which only the master has, so that both nodes agree. */
     private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
         host.networks()
                 .removeIf(network ->
@@ -71,7 +71,7 @@ public final class VipFile implements AutoCloseable {
                 .toList();
     }
 
-    /** Stops the updates. The file stays. */
+    /** Stops updating the file, but does not remove it. */
     @Override
     public void close() {
         scheduler.close();

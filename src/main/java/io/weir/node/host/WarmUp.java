@@ -7,20 +7,19 @@ import java.lang.invoke.MethodHandles;
 import java.util.List;
 import org.slf4j.LoggerFactory;
 
-/** Initializes logging, libbpf and the ABI on another thread, while the command line and the file are parsed. */
+/** Initializes logging, libbpf and the BTF layouts on another thread, while the configuration is parsed. */
 public final class WarmUp {
 
     private final Thread thread =
             Thread.ofPlatform().name("weir-warm-up").daemon().unstarted(WarmUp::run);
 
-    /** Starts the thread, unless it was already started. */
     public void begin() {
         if (thread.getState() == Thread.State.NEW) {
             thread.start();
         }
     }
 
-    /** Call this before creating the first logger, or SLF4J may return a substitute logger and warn about it. */
+    /** Waits for the initialization. Call this before creating a logger, or SLF4J may return a substitute and warn. */
     public void await() {
         try {
             thread.join();

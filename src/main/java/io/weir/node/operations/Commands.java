@@ -23,7 +23,7 @@ record Commands(Engine engine, Runnable store) {
         return done;
     }
 
-    /** Executes a command, and returns the first snapshot in which the data path has the change. */
+    /** Executes a command, and returns the engine's first snapshot after the change has reached the data path. */
     Snapshot execute(Event.Command command) {
         try {
             return engine.submit(command).get();

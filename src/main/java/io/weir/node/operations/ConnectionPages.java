@@ -19,18 +19,19 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sorted pages of the unordered flow table. Scanning the table for every page would take quadratic time. So a request
- * for a second page creates a {@link Listing}: one scan sorts the cursors of the remaining connections, and each page
- * then looks up the current state of its connections. A cursor without a listing still works, but costs a scan.
+ * Returns the unordered flow table in sorted pages. Scanning the table for every page would take quadratic time, so the
+ * request for the second page creates a {@link Listing}. The listing scans once and sorts the keys (cursors) of the
+ * remaining connections. Each page then looks up the current state of its connections. A cursor without a listing still
+ * works, but costs a scan.
  */
 final class ConnectionPages {
 
-    /** The number of cursors that a listing's first scan keeps (41 MB). Later scans keep four times as many. */
+    /** The number of connection keys that the first scan keeps (41 MB). Later scans keep four times as many. */
     private static final int READ_AHEAD = 1 << 20;
 
     private static final int GROWTH_FACTOR = 4;
 
-    /** The maximum number of cached listings. Beyond it, the listing that has been idle longest is dropped. */
+    /** The maximum number of paginated queries that are cached. The one that was idle longest is dropped first. */
     private static final int MAX_LISTINGS = 4;
 
     private static final Duration IDLE = Duration.ofSeconds(30);
@@ -47,7 +48,7 @@ final class ConnectionPages {
         this(flows, names, READ_AHEAD, CompletableFuture.delayedExecutor(IDLE.toSeconds(), TimeUnit.SECONDS));
     }
 
-    /** @param whenIdle runs a task after the idle timeout of a listing */
+    /** @param whenIdle runs a task after a delay, which is the idle timeout of a cached listing */
     ConnectionPages(TrackedFlows flows, IndexLookup names, int readAhead, Executor whenIdle) {
         this.flows = flows;
         this.names = names;
@@ -66,7 +67,7 @@ final class ConnectionPages {
                 keep(new Waiting(filter, page.next().get(), listing));
                 kept = true;
             } else {
-                // A listing cached at the next cursor is older than this request, and may lack newer connections.
+                // Discard any listing cached for the next page: it predates this request, and may lack connections.
                 page.next().flatMap(next -> take(filter, next)).ifPresent(Listing::close);
             }
             return page;
@@ -106,10 +107,10 @@ final class ConnectionPages {
         private int capacity;
         private Optional<SortedCursors> ahead = Optional.empty();
 
-        /** The last cursor that was looked up. */
+        /** The key of the last connection that was looked up. */
         private Optional<Cursor> reached;
 
-        /** The first cursor after the previous page. It was read to find out whether a next page exists. */
+        /** The key of the next page's first connection, which was read to find out whether a next page exists. */
         private final List<Cursor> beyond = new ArrayList<>();
 
         Listing(ConnectionFilter filter, Optional<Cursor> after, int capacity) {
@@ -128,8 +129,8 @@ final class ConnectionPages {
                 }
                 for (TrackedFlow tracked : flows.find(positions)) {
                     Optional<Entry> entry = shown(tracked);
-                    if (entry.isPresent()) { // not a lambda: capturing lambdas are slow without the C2 compiler
-                        // into the JVM
+                    // Avoid a capturing lambda here, because creating one is slow without the C2 compiler.
+                    if (entry.isPresent()) {
                         found.add(entry.get());
                         sources.add(tracked.source());
                     }
@@ -140,7 +141,7 @@ final class ConnectionPages {
             return Page.of(found, sources, Optional.of(Cursor.of(found.getLast().flow())));
         }
 
-        /** Returns up to {@code wanted} further cursors; none at the end of the list. */
+        /** Returns the keys of the next connections, at most {@code wanted}; an empty list at the end. */
         private List<Cursor> positions(long wanted) {
             List<Cursor> positions = new ArrayList<>(beyond);
             beyond.clear();
@@ -148,7 +149,7 @@ final class ConnectionPages {
                     ahead.filter(kept -> !kept.isEmpty() || kept.isComplete()).orElseGet(this::walk);
             while (positions.size() < wanted && !sorted.isEmpty()) {
                 Optional<Cursor> position = Optional.of(sorted.take());
-                // A scan may return a flow twice. Uses compareTo because a record's equals is slow without C2.
+                // Skip duplicates, because a scan may return a flow twice. compareTo is faster than a record's equals.
                 if (reached.isEmpty() || position.get().compareTo(reached.get()) != 0) {
                     positions.add(position.get());
                 }

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Implements {@link Circuits} with the engine's snapshots and commands. */
 record EngineCircuits(Engine engine, Commands commands) implements Circuits {
 
     @Override

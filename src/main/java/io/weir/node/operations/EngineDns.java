@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
-/** Implements {@link Dns} with the node's name lookups. */
 record EngineDns(Engine engine, Probes probes) implements Dns {
 
     @Override

@@ -23,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
-/** Implements {@link Drains} with the engine's snapshots and commands. */
 record EngineDrains(Engine engine, Commands commands) implements Drains {
 
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
@@ -43,7 +42,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
         return ended.minimalCompletionStage();
     }
 
-    /** A zero timeout is reserved for the drain of a target that a backup has replaced. */
+    /** Rounds up to 1 ms. A zero timeout marks the internal drain of a target that a backup target replaced. */
     private static Duration aboveZero(Duration timeout) {
         return timeout.toMillis() < 1 ? Duration.ofMillis(1) : timeout;
     }
@@ -69,7 +68,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
         }
     }
 
-    /** The current status of a drain. If its target was removed or drained again, the drain counts as cancelled. */
+    /** Returns a drain's current status. The drain counts as cancelled if its target was removed or drained again. */
     private DrainStatus current(DrainStatus last, Conditions conditions) {
         if (!isUnderWay(last)) {
             return last;

@@ -25,7 +25,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Implements {@link Health} with the engine's snapshots and the node's health checks. */
 record EngineHealth(Engine engine, Commands commands, Probes probes) implements Health {
 
     @Override

@@ -73,7 +73,7 @@ public class EngineOperations implements Operations {
         change(Stream.empty(), new Event.SetWeight(proxy, source, hostname, target, weight));
     }
 
-    /** Accepts source routes with these host names from now on, even if no address is known. Such a route matches no client. */
+    /** Allows source routes to use these host names without a known address. Such a route matches no client. */
     public void allowUnresolved(Set<String> hosts) {
         engine.tell(withoutAddresses(hosts));
     }
@@ -295,7 +295,7 @@ public class EngineOperations implements Operations {
 
     @Override
     public void rebalance() {
-        // Nothing to do: the data path compares the current connection counts for each new connection.
+        // There is nothing to rebalance: the data path uses the current connection counts for every new connection.
     }
 
     @Override

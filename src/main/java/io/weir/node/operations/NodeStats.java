@@ -28,12 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/**
- * Connection statistics, from the data path's counters and events.
- *
- * @param operations used to read the status and to enable statistics
- * @param table the connections in the flow table
- */
+/** Connection statistics, from the data path's counters and events. */
 public record NodeStats(Operations operations, FlowStatistics statistics, Connections table, DataPathCounts counts)
         implements Stats {
 
@@ -64,11 +59,12 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
         return trafficByProxy(operations::status, counts);
     }
 
-    /** Implements {@link Stats#trafficByProxy}: maps the data path's indexes to the names of proxies and targets. */
+    /** Returns the traffic of each proxy and target, with the data path's indexes translated to names. */
     public static Map<ProxyTarget, Traffic> trafficByProxy(Supplier<Snapshot> snapshots, DataPathCounts counts) {
         Snapshot snapshot = snapshots.get();
         Map<Place, Traffic> counted = counts.trafficByProxy(snapshot.targets().keySet());
-        Map<Integer, Endpoint> after = snapshots.get().targets(); // an index may have been reused meanwhile
+        // Read the targets again, to skip any index that was reused while the counters were read.
+        Map<Integer, Endpoint> after = snapshots.get().targets();
         Map<ProxyTarget, Traffic> named = new HashMap<>();
         counted.forEach((place, traffic) -> {
             String proxy = snapshot.proxyNames().get(place.proxy());
@@ -90,7 +86,7 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
         return hellos(operations.status(), counts);
     }
 
-    /** Implements {@link Stats#hellos}: maps the data path's indexes to the names of proxies. */
+    /** Returns the outcomes of TLS ClientHello messages for each proxy that has SNI routes. */
     public static Map<String, Map<HelloOutcome, Long>> hellos(Snapshot snapshot, DataPathCounts counts) {
         Map<Integer, Map<HelloOutcome, Long>> counted = counts.hellos();
         Map<String, Map<HelloOutcome, Long>> named = new LinkedHashMap<>();

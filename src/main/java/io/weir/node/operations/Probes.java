@@ -22,7 +22,6 @@ public interface Probes {
     /** Resolves a host name, and may block on DNS. Returns an empty list if no address is known. */
     List<IpAddress> resolve(String host);
 
-    /** The results of all checked targets. */
     default Map<ProxyTarget, HealthProber.Standing> standings() {
         return Map.of();
     }
@@ -32,7 +31,7 @@ public interface Probes {
         return Set.of();
     }
 
-    /** Checks a target now, even if other nodes check it. Empty if the target is not checked at all. */
+    /** Checks a target now, even if it is assigned to other nodes. Returns empty if it has no health check. */
     default Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
         return Optional.empty();
     }
@@ -47,7 +46,7 @@ public interface Probes {
         return Optional.empty();
     }
 
-    /** Subscribes to finished lookups. */
+    /** Subscribes to the results of DNS lookups. */
     default Subscription<NameStatus> subscribe(int capacity) {
         return new Feed<NameStatus>().subscribe(capacity);
     }

@@ -13,12 +13,13 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * An off-heap merge sort of cursors: short runs are sorted on the heap and then stored outside it. Add all cursors
- * before taking any. When the capacity is exceeded, the larger half is dropped. Not thread-safe.
+ * An off-heap merge sort of connection keys (cursors). Short runs are sorted on the heap, and then stored outside it.
+ * Add all cursors before taking any. When the capacity is exceeded, the half of the cursors that sort last is dropped.
+ * Not thread-safe.
  */
 final class SortedCursors implements AutoCloseable {
 
-    /** The length of a run, chosen so that its objects fit in a CPU core's cache. */
+    /** The number of cursors in a sorted run, chosen so that they fit in a CPU core's cache. */
     private static final int RUN = 2048;
 
     /** The size of an encoded cursor: family, address and port of client and VIP, and the protocol. */
@@ -33,7 +34,7 @@ final class SortedCursors implements AutoCloseable {
     private Queue<Run> runs = new PriorityQueue<>();
     private int size;
 
-    /** The largest cursor that was kept when the larger half was last dropped; empty if nothing was dropped. */
+    /** Cursors that sort after this one were dropped because the capacity was exceeded. Empty if none was dropped. */
     private Optional<Cursor> bound = Optional.empty();
 
     /** A sorted run: its smallest remaining cursor, and the other cursors in encoded form. */
@@ -49,7 +50,7 @@ final class SortedCursors implements AutoCloseable {
         this.capacity = capacity;
     }
 
-    /** False if {@link #add} would drop the cursor. */
+    /** Returns false if {@link #add} would drop the cursor. */
     boolean mayKeep(Cursor cursor) {
         return bound.isEmpty() || cursor.compareTo(bound.get()) < 0;
     }
@@ -103,7 +104,7 @@ final class SortedCursors implements AutoCloseable {
         return size == 0;
     }
 
-    /** Whether no cursor was dropped. */
+    /** Whether all added cursors were kept. */
     boolean isComplete() {
         return bound.isEmpty();
     }

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.logging.Filter;
 
-/** Lists and clears the table of stored persistence. Entries of groups that no proxy uses are left to expire. */
+/** Lists and clears the session persistence table. Entries that belong to no current proxy are left to expire. */
 public record StoredClients(PersistenceTable table, Supplier<Snapshot> snapshot) implements Persistence {
     @Override
     public List<Entry> list(Filter filter) {

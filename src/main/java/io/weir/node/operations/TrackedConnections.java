@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 
-/** The connections in the flow table. Silent flows are neither listed nor counted, but {@link #end} ends them. */
+/** The connections in the flow table. Flows idle past their timeout are hidden, but {@link #end} ends them too. */
 public final class TrackedConnections implements Connections {
 
     /** The number of flows that are ended in one call to the data path. */

@@ -28,7 +28,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
-/** Implements {@link Cluster} on top of {@link ClusterService}. */
 public record ClusterControl(ClusterService service, Engine engine, DataPathCounts counts) implements Cluster {
 
     private static final long POLL_MILLIS = 20;
@@ -79,7 +78,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         return new FactStatus(shared.undrawn(), shared.counts());
     }
 
-    /** The number of flows taken over from peers. The data path counts one "promoted" packet for each. */
+    /** Returns the number of flows taken over from peers. The data path counts each with the reason "promoted". */
     private long promoted() {
         return counts.verdicts().stream()
                 .filter(verdict -> verdict.reason().equals("promoted"))
@@ -108,7 +107,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Reads the live peers last, so that a peer that has just died is neither awaited nor counted as in sync. */
+    /** Lists the live peers last, so that a peer that has just died is neither waited for nor counted as in sync. */
     private SyncResult syncResult(Set<NodeId> asked) {
         Set<NodeId> undrawn = service.facts().undrawn();
         ReplicationStatus flows = service.replication();

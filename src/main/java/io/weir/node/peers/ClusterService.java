@@ -39,7 +39,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** The cluster services of this node: membership, shared facts and flow replication. */
+/** This node's part in a cluster: membership, shared target state (health, drains), and flow replication. */
 public final class ClusterService implements AutoCloseable {
 
     private final Membership membership;
@@ -48,7 +48,7 @@ public final class ClusterService implements AutoCloseable {
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile Optional<ReplicationThread> flows = Optional.empty();
 
-    /** Number of this node's connections if flows are not replicated. */
+    /** Supplies the number of this node's connections when flow replication is disabled. */
     private volatile LongSupplier unreplicatedFlows = () -> 0;
 
     private volatile Keyring keys;
@@ -91,11 +91,7 @@ public final class ClusterService implements AutoCloseable {
         return settings.keyringFile().map(Keyring::read).orElseGet(Keyring::none);
     }
 
-    /**
-     * Checks that a node with these settings can read its keyring.
-     *
-     * @throws IllegalStateException if the keyring cannot be read
-     */
+    /** @throws IllegalStateException if the settings enable a cluster and its keyring cannot be read */
     public static void requireKeyring(Cluster settings) {
         if (settings.enabled()) {
             keyring(settings);
@@ -106,7 +102,7 @@ public final class ClusterService implements AutoCloseable {
         return membership;
     }
 
-    /** Exchanges the state of targets between the engine and the peers. */
+    /** Returns the component that exchanges the state of targets between the engine and the peers. */
     public SharedFacts facts() {
         return facts;
     }
@@ -115,7 +111,7 @@ public final class ClusterService implements AutoCloseable {
         return settings;
     }
 
-    /** The number of keys in the keyring. With 0, connections to peers are not encrypted. */
+    /** Returns the number of keys in the keyring. Without keys, connections to peers are not encrypted. */
     int keys() {
         return keys.size();
     }
@@ -147,7 +143,7 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
-    /** Reads this host's addresses again, so that idle connections move with their VIP. */
+    /** Reports this host's addresses to flow replication, which takes over idle connections when their VIP arrives. */
     public synchronized void networkChanged() {
         flows.ifPresent(thread -> thread.addresses(HostAddresses.read().ethernet().keySet().stream()
                 .filter(address -> !address.isLinkLocal())
@@ -164,7 +160,10 @@ public final class ClusterService implements AutoCloseable {
                 .orElseGet(() -> ReplicationStatus.unshared(unreplicatedFlows.getAsLong()));
     }
 
-    /** Compares flows with all peers now. Completes when the comparison starts, or at once without replication. */
+    /**
+     * Starts comparing flows with all peers. The future completes when the comparison starts, or at once if replication
+     * is disabled.
+     */
     CompletableFuture<Void> compareFlows() {
         return flows.map(ReplicationThread::compareNow).orElseGet(() -> CompletableFuture.completedFuture(null));
     }
@@ -174,7 +173,7 @@ public final class ClusterService implements AutoCloseable {
         return !askPeers().inService().isEmpty();
     }
 
-    /** Why the peers in service could not take over all of this node's connections; empty if they could. */
+    /** Returns why the ready peers could not take over all of this node's connections; empty if they could. */
     public Optional<String> takeoverObstacle() {
         PeerReadiness peers = askPeers();
         return peers.inService().stream()
@@ -229,7 +228,7 @@ public final class ClusterService implements AutoCloseable {
                         + " of this node: upgrade it, or give full NAT :source-addresses");
     }
 
-    /** @param unfetched returns a reason while a starting node lacks revisions of its peers */
+    /** @param unfetched supplies a message while a starting node lacks configuration revisions that its peers have */
     void awaitRevisions(Supplier<Optional<String>> unfetched) {
         revisions = unfetched;
     }
@@ -242,7 +241,7 @@ public final class ClusterService implements AutoCloseable {
         membership.start();
     }
 
-    /** After a change of targets or proxies, requests again the peers' flows whose target or proxy was unknown. */
+    /** Waits for a configuration change, and then requests the peers' flows whose target or proxy was unknown. */
     private void awaitConfiguration(Engine engine, ReplicationThread replication) throws InterruptedException {
         Snapshot before = seen;
         seen = engine.awaitAfter(before.generation(), Duration.ofSeconds(1));
@@ -251,7 +250,7 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
-    /** Describes the peer state that is still missing; empty once the initial sync is complete or has stalled. */
+    /** Describes what this node has yet to receive from its peers; empty once the first sync has ended or stalled. */
     public Optional<String> behind() {
         return initialSync.behind();
     }
@@ -295,10 +294,10 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Reads the keyring again. The result can apply it together with the new seeds and sync settings, and lists the key
-     * names if the keys or their order have changed.
+     * Rereads the keyring, and prepares applying it together with the new seeds and sync settings. The result lists the
+     * key names if the keys or their order have changed.
      *
-     * @throws IllegalStateException if the keyring cannot be used; nothing has changed then
+     * @throws IllegalStateException if the keyring cannot be used; nothing is changed in that case
      */
     public ClusterReload reload(Cluster wanted) {
         Keyring reloaded = keyring(wanted);

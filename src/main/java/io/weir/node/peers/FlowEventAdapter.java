@@ -50,7 +50,7 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
                         connection.protocol(),
                         connection.client(),
                         connection.vip(),
-                        // without the zone, as in the flow table
+                        // Omit the IPv6 zone, because the flow table does not store it.
                         new Endpoint(target.address(), Optional.empty(), target.port()),
                         connection.proxy().orElse(""),
                         age,

@@ -8,15 +8,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks whether a starting node has received the state of its peers. Once complete, the sync stays complete, even when
- * more peers join. The node waits as long as connections keep arriving. It gives up on a stalled peer, because a node
- * that is not ready gets no VIP. A starting node is not ready while it is excluded from the cluster.
+ * Tracks whether a starting node has received the state of its peers. The node waits as long as connections keep
+ * arriving. It stops waiting for a stalled peer, because otherwise the node could never take a VIP. Once complete, the
+ * sync stays complete, even when more peers join. A starting node is not ready while it is excluded from the cluster.
  */
 public final class InitialSync {
 
     private static final Logger LOG = LoggerFactory.getLogger(InitialSync.class);
 
-    /** How long the node waits without progress. */
+    /** The node stops waiting for its peers if it receives nothing for this long. */
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
     private final LongSupplier nanos;
@@ -48,7 +48,7 @@ public final class InitialSync {
         this.progressAt = nanos.getAsLong();
     }
 
-    /** What the node is still waiting for; empty once it is ready. */
+    /** Describes what the node is still waiting for; empty once the node is ready. */
     synchronized Optional<String> behind() {
         if (done) {
             return Optional.empty();

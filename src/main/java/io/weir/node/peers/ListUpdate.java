@@ -20,23 +20,25 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The client lists whose files on this node differ from the active lists. Only the node on which a list is maintained
- * needs the file, so a reload on another node ignores a stale copy. A missing file never stops a reload, because a host
- * that was replaced or restored from a backup has the list only in its revisions.
+ * The allow and deny lists whose files on this node differ from the active lists. A list's file is needed only on the
+ * node where it is maintained, so a reload on another node ignores a stale copy. A missing file never stops a reload,
+ * because a replaced or restored host has the list only in its stored configuration revisions.
  *
  * @param changed the new content, by file
  * @param ignored a warning for each file that differs but is not used, or that this node loaded and is now missing
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /** No changed list. Applying it creates a revision only if the running revision does not store all active lists. */
+    /** An update that changes no list. It creates a revision only if the running one lacks a copy of an active list. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**
-     * @param text the text of the running revision
+     * Reads the list files, and compares them with the active lists.
+     *
+     * @param text the text of the running configuration revision
      * @param directory the only directory from which files may be read
      * @param self the name of this node
-     * @throws ConfigException if a file that is not stale cannot be read or has an invalid line
+     * @throws ConfigException if a file cannot be read or has an invalid line, unless the file is a stale copy
      */
     static ListUpdate read(String text, Map<Path, Prefixes> active, Optional<Path> directory, String self) {
         Map<Path, StoredList> stored = StoredList.in(text, "");
@@ -81,12 +83,12 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
         return new ListUpdate(changed, ignored);
     }
 
-    /** Compares the ctime, because copying tools preserve the modification time. */
+    /** Whether the file is older than the time. Uses the ctime, because copying tools preserve the mtime. */
     private static boolean isOlder(Path file, long time) {
         try {
             return ((FileTime) Files.getAttribute(file, "unix:ctime")).toMillis() < time;
         } catch (IOException unreadable) {
-            return false; // the following read reports the error
+            return false; // the caller reports the error when it reads the file
         }
     }
 

@@ -11,7 +11,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/** Reacts to membership events: divides the source ports, and notifies subscribers of the API. */
+/** Partitions the NAT source ports when a node joins, and passes membership events to API subscribers. */
 public final class MembershipNotifier {
 
     private MembershipNotifier() {}
@@ -28,8 +28,8 @@ public final class MembershipNotifier {
     }
 
     /**
-     * Gives each node its own share of the source ports, in the order of the node IDs. After a failover, a node then
-     * cannot reuse a port that its peer has just allocated, even if that connection was not replicated yet. The shares do
+     * Gives each node its own share of the source ports, in the order of the node IDs. This stops a node from reusing a
+     * port after a failover, when its peer had allocated the port but not yet replicated the connection. The shares do
      * not change when a node leaves, because the targets still have connections from that node's ports.
      */
     private static void divideSourcePorts(Membership membership, NodeId joined, KernelDataplane dataplane) {

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Makes a starting node wait for orphans: connections that its peers hold for an absent node. The peers are polled in
- * the background. Not thread-safe.
+ * Makes a starting node wait while its peers hold replicas of an absent node's connections (orphans) that the starting
+ * node has not received. The peers are polled in the background. Not thread-safe.
  */
 final class OrphanWait {
 
@@ -25,7 +25,7 @@ final class OrphanWait {
         this.ask = ask;
     }
 
-    /** Returns the reason to wait, without blocking. Once empty, it stays empty. */
+    /** Returns the reason to keep waiting, without blocking. After the first empty result, all results are empty. */
     Optional<String> obstacle() {
         if (question.isDone() && question.join().isPresent()) {
             lastAnswer = question.join();

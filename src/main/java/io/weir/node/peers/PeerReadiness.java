@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/** The readiness that each live peer reports. Peers of earlier versions report none, and count as in service. */
+/** The readiness that each live peer reports. A peer of an earlier version reports none, and counts as ready. */
 record PeerReadiness(Map<NodeId, Standing> standings) {
 
     /** Queries all live peers. A peer that does not respond within a few seconds is omitted. */
@@ -38,15 +38,15 @@ record PeerReadiness(Map<NodeId, Standing> standings) {
         return peers(standing -> !standing.isOut());
     }
 
-    /** A peer in service that lacks some connections of this node. */
+    /** Finds a ready peer that has not received all of this node's connections. */
     Optional<NodeId> lacking(NodeId self) {
         return peers(standing -> !standing.isOut() && standing.incomplete().contains(Standing.mark(self))).stream()
                 .findFirst();
     }
 
     /**
-     * Finds a peer that holds connections of a dead or restarting node which this node has not received. This node
-     * receives them only when that node is back, or when the other nodes have divided them among themselves.
+     * Finds a peer that holds replicas of a dead or restarting node's connections, if this node lacks them. This node
+     * receives those connections only when the absent node returns, or when the other nodes have taken them over.
      */
     Optional<NodeId> holderOfOrphans(NodeId self, ReplicationStatus flows) {
         Set<Integer> known = new HashSet<>(Set.of(Standing.mark(self)));

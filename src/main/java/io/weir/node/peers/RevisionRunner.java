@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Validates revisions and applies them to the engine. Not thread-safe. */
+/** Validates configuration revisions and applies them to the engine. Not thread-safe. */
 final class RevisionRunner implements Runner {
 
     private static final Logger LOG = LoggerFactory.getLogger(RevisionRunner.class);
@@ -46,7 +46,7 @@ final class RevisionRunner implements Runner {
     private final RevisionFiles files;
     private Optional<Revision> running;
 
-    /** Host names that a rollback has restored and that may stay unresolved. */
+    /** The host names that a rollback brought back. They may stay unresolved, so that DNS cannot block a rollback. */
     private Set<String> optionalHosts;
 
     private Optional<Checked> checked = Optional.empty();
@@ -68,7 +68,7 @@ final class RevisionRunner implements Runner {
         running.ifPresent(revision -> record(revision, start.desired()));
     }
 
-    /** Records for the next start: the revision, its unresolved names, and the client lists that it lacks. */
+    /** Saves what the next start needs: the revision, its unresolved host names, and the lists it has no copy of. */
     private void record(Revision revision, Desired desired) {
         Map<Path, Prefixes> unstored = StoredList.usedBy(desired);
         unstored.keySet().removeAll(StoredList.in(revision.text(), "").keySet());
@@ -104,7 +104,6 @@ final class RevisionRunner implements Runner {
         return running;
     }
 
-    /** @throws ConfigException with all errors in the text */
     Desired read(String text, String name) {
         return read(text, name, present().settings());
     }
@@ -118,7 +117,7 @@ final class RevisionRunner implements Runner {
         return StoredRevisions.read(revision, own, lists, StoredList.usedBy(present()));
     }
 
-    /** @throws io.weir.config.ConfigException if a file has errors */
+    /** @throws io.weir.config.ConfigException if the file of an allow or deny list has errors */
     ListUpdate readLists(String self) {
         return ListUpdate.read(running.map(Revision::text).orElse(""), StoredList.usedBy(present()), lists, self);
     }
@@ -137,7 +136,7 @@ final class RevisionRunner implements Runner {
         try {
             Desired before = present();
             Desired desired = read(revision, before.settings());
-            // A rollback must not depend on DNS. The engine keeps the last addresses of all names.
+            // Skip DNS for a rollback, which must work while DNS is down. The engine has the last known addresses.
             Optional<String> refusal = files.history().isRollback(revision.header())
                     ? TrialPlan.shortage(engine.trialWithoutDns(desired))
                     : unresolved.apply(newHosts(before, desired)).stream()

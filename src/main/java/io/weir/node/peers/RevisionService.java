@@ -37,13 +37,13 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Converts change requests into revisions, and provides the thread and the clock for the {@link Agreement}. */
+/** Turns configuration changes into revisions, and runs the {@link Agreement} that distributes them to peers. */
 public final class RevisionService implements Revisions, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RevisionService.class);
     private static final long STEP_MS = 100;
 
-    /** The author of a rollback after a change has failed on a node. */
+    /** The author name that is recorded for an automatic rollback, after a change has failed on a node. */
     private static final String AUTOMATIC = "(weir)";
 
     private final RevisionRunner runner;
@@ -55,7 +55,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("weir-revisions").daemon().factory());
 
-    /** Serializes this node's proposals, which would otherwise refuse each other. */
+    /** Lets this node propose only one revision at a time, because concurrent proposals would conflict. */
     private final ReentrantLock proposalLock = new ReentrantLock(true);
 
     private volatile Agreement.View view;
@@ -138,7 +138,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                                 + ": see 'weir history', and make the change again; 'weir apply --restore' replaces the later changes");
             }
             if (draft.confirmSeconds() > 0) {
-                // Fail now if the revision to roll back to cannot be read.
+                // A change with --confirm may be rolled back, so fail now if the current revision cannot be read.
                 read(Optional.of(history.head()
                         .orElseThrow(
                                 () -> refused("the first revision has no predecessor to roll back to: omit --confirm"))
@@ -173,7 +173,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    /** The default target of a rollback. Refused after an automatic rollback, or the bad change would return. */
+    /** Returns the default rollback target. Throws after an automatic rollback, or the bad change would return. */
     private Header previous() {
         List<Header> chain = view.history().chain();
         if (!chain.isEmpty()
@@ -240,7 +240,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private enum Purpose {
         CHANGE,
         ROLLBACK,
-        /** Resolves a fork: the author has reviewed the revisions that lost after a network partition. */
+        /** Ends a conflict after a network partition: the operator has reviewed the revisions that were overridden. */
         SETTLEMENT
     }
 
@@ -334,7 +334,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 true);
     }
 
-    /** Restores the parent revision on all nodes, and always throws. An unconfirmed parent gets its timer again. */
+    /** Rolls all nodes back to the parent, restarting its confirmation timer if it has one. Always throws. */
     private void revert(Header failed, Header parent, String failures) {
         try {
             Author.as(AUTOMATIC, () -> rollback(Optional.of(parent.id()), false, parent.confirmSeconds()));
@@ -345,19 +345,19 @@ public final class RevisionService implements Revisions, AutoCloseable {
         throw refused("revision " + failed.number() + " was reverted, because it failed on " + failures);
     }
 
-    /** @throws io.weir.config.ConfigException if a list file on this node has errors */
+    /** @throws io.weir.config.ConfigException if the file of an allow or deny list on this node has errors */
     public synchronized ListUpdate readLists() {
         return runner.readLists(self);
     }
 
-    /** Combines the node's own settings, the running revision and the changed lists. */
+    /** Builds the full configuration from the node-specific settings, the running revision and the changed lists. */
     public synchronized Desired completed(Desired own, ListUpdate lists) {
         return lists.changed().isEmpty()
                 ? runner.completed(own)
                 : runner.read(texts.withLists(lists.changed()), "the running revision", own.settings());
     }
 
-    /** Creates a revision with the changed lists. */
+    /** Creates a revision that contains the changed allow and deny lists. */
     public Result replaceLists(ListUpdate lists) {
         return propose(false, () -> {
             requireChangeable();
@@ -366,7 +366,6 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    /** The error that prevents storing a revision, if any. */
     public Optional<String> storageError() {
         return files.storageError();
     }
@@ -376,7 +375,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         runner.runWith(own);
     }
 
-    /** Why the state of the revisions keeps this node from taking the VIPs; empty if it does not. */
+    /** Returns why this node must not take the VIPs: it has no revision, or cannot run one that a peer runs. */
     public Optional<String> yields() {
         Agreement.View seen = view;
         return seen.running().isEmpty()

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Builds the text of a new revision, including the content of each client list that it uses. A list keeps its content
- * unless the request supplies new content.
+ * Builds the text of a new configuration revision, including the content of each allow or deny list that it uses. A
+ * list keeps its content unless the request supplies new content.
  *
  * @param self the name of this node
  */
@@ -26,8 +26,8 @@ record RevisionTexts(RevisionRunner runner, String self) {
     record Built(String text, Desired desired) {}
 
     /**
-     * Adds the client lists to a text that an operator wrote. A list's file is read only if neither the text nor the
-     * newest revision contains the list.
+     * Adds the content of the allow and deny lists to a configuration that an operator wrote. A list's file is read
+     * only if neither that configuration nor the newest revision contains the list.
      *
      * @throws ConfigException with all errors in the text
      */
@@ -41,7 +41,10 @@ record RevisionTexts(RevisionRunner runner, String self) {
         return new Built(StoredList.attach(SharedText.of(StoredList.strip(text)), used(desired, lists)), desired);
     }
 
-    /** Nodes do not decode a list that has the same checksum as the active list, so damage would show only at their next start. */
+    /**
+     * Decodes a list to check it now. Nodes skip decoding a list whose checksum matches the active list, so they would
+     * notice damage only at their next start.
+     */
     private static void requireIntact(StoredList list, String name) {
         try {
             var _ = list.prefixes();
@@ -50,7 +53,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
         }
     }
 
-    /** Edits the running text so that it yields the given configuration. */
+    /** Edits the text of the running revision so that it yields the given configuration. */
     Built changed(Desired after) {
         String text = running();
         List<StoredList> lists = used(after, StoredList.in(text, ""));
@@ -62,7 +65,7 @@ record RevisionTexts(RevisionRunner runner, String self) {
         return new Built(StoredList.attach(patched, lists), after);
     }
 
-    /** The running text with new content for the given lists. */
+    /** Returns the text of the running revision, with new content for the given allow and deny lists. */
     String withLists(Map<Path, Prefixes> changed) {
         Map<Path, Prefixes> lists = StoredList.usedBy(runner.present());
         lists.replaceAll(changed::getOrDefault);

@@ -30,10 +30,10 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** Connects revisions and the {@link Comparison} of configurations to this node and its peers. */
+/** Shares the configuration with peers: sets up configuration revisions and the {@link Comparison} with peers. */
 public final class SharedConfiguration implements AutoCloseable {
 
-    /** The path at which {@code weir setup} writes the keyring on the invited node. */
+    /** The path at which {@code weir setup} writes the keyring on a node that joins the cluster. */
     private static final Path KEYRING = Path.of("/etc/weir/keyring");
 
     private final Optional<ClusterService> cluster;
@@ -46,7 +46,7 @@ public final class SharedConfiguration implements AutoCloseable {
      * Call this after the first configuration has been applied, and before the node joins its cluster.
      *
      * @param own the configuration in the node's file
-     * @param engine applies changes to this node only
+     * @param engine applies changes to this node only, without creating a revision
      */
     public SharedConfiguration(
             Desired own,
@@ -114,12 +114,12 @@ public final class SharedConfiguration implements AutoCloseable {
         }
     }
 
-    /** Empty without {@code :revisions true}. */
+    /** Returns the revision service; empty unless the settings have {@code :revisions true}. */
     public Optional<RevisionService> revisions() {
         return revisions;
     }
 
-    /** The differences to each live peer's configuration, by peer name. Empty for a peer that does not respond. */
+    /** Returns how each live peer's configuration differs, by peer name. Empty if a peer does not respond. */
     public Map<String, Optional<List<Change>>> differences() {
         Map<String, Optional<List<Change>>> found = new TreeMap<>();
         membership.ifPresent(members -> members.present().stream()
@@ -129,7 +129,7 @@ public final class SharedConfiguration implements AutoCloseable {
         return found;
     }
 
-    /** Registers the problems of the configuration and of revisions. */
+    /** Registers the detectors for configuration mismatches between nodes, and for problems with revisions. */
     public void addOutages(OutageWatch watch) {
         comparison.ifPresent(peers -> watch.add(
                 Kind.CONFIG_DIFFERS, () -> peers.differing().map(this::differs).toList()));
@@ -168,9 +168,10 @@ public final class SharedConfiguration implements AutoCloseable {
     }
 
     /**
-     * Offers the keyring and the node's file to one new node, and returns the options of {@code weir setup} that fetch them.
+     * Invites one new node: offers it the keyring and this node's configuration file. Returns the options with which
+     * {@code weir setup} on the new node fetches them.
      *
-     * @throws RefusedException if this node has no keys to give
+     * @throws RefusedException if this node has no cluster or no keyring
      */
     public String invite(Path file) {
         Settings settings = engine.status().settings().orElseThrow();

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's copy of the active client lists that no revision stores: all lists of a node without revisions, and the
- * lists of a revision that an earlier version created. The file has the format of {@link StoredList}.
+ * A node's saved copy of the active allow and deny lists, for the next start. It is needed if revisions are disabled,
+ * or if the running revision comes from an earlier version, which did not store lists. The file has the format of
+ * {@link StoredList}.
  */
 public record StoredClientLists(Path file) {
 
@@ -27,7 +28,7 @@ public record StoredClientLists(Path file) {
         return new StoredClientLists(StateDirectory.file("lists", pinPath));
     }
 
-    /** Empty if there is no usable copy. */
+    /** Reads the saved lists. Returns an empty map if the file is missing or damaged. */
     public Map<Path, Prefixes> read() {
         Map<Path, Prefixes> lists = new TreeMap<>();
         try {
@@ -38,7 +39,7 @@ public record StoredClientLists(Path file) {
         return lists;
     }
 
-    /** If the copy cannot be written, the previous copy is removed, so that a restart cannot restore outdated lists. */
+    /** Saves the lists. If that fails, removes the old file, so that a restart cannot restore outdated lists. */
     public void write(Collection<Prefixes> lists) {
         String text = StoredList.attach("", lists.stream().map(StoredList::of).toList());
         if (text.isEmpty() || !copy().update(text.lines().toList(), "a restart has no copy of the lists of clients")) {

@@ -34,9 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The revision and the configuration that a node with revisions starts with.
+ * The revision and the configuration with which a node starts if {@code :revisions} is true.
  *
- * @param lists the directory of the node's configuration file, from which client lists may be read
+ * @param lists the directory of the node's configuration file, from which allow and deny lists may be read
  * @param revision the initial revision; empty if none is stored and the file has no proxies
  * @param optionalHosts host names that may be unresolved at this start, because a rollback has restored them
  */
@@ -60,7 +60,7 @@ public record StoredRevisions(
                 !PinOwnership.isEmpty(pinPath));
     }
 
-    /** Whether the node has ever had a revision. If so, the proxies in its file are ignored. */
+    /** Whether the node has ever stored a revision. If so, the proxies in its configuration file are ignored. */
     public static boolean exist(Path pinPath) {
         return Files.isDirectory(directory(pinPath)) || !record(pinPath).files().isEmpty();
     }
@@ -103,7 +103,7 @@ public record StoredRevisions(
                     Optional.of(own).filter(_ -> !own.proxies().isEmpty()).map(_ -> first(own, file));
             Desired desired = first.map(revision -> read(revision, own.settings(), lists, Map.of()))
                     .orElse(own);
-            // Nodes with equal files must create equal first revisions, so the lists contain no node name.
+            // Store the lists without a node name, so that nodes with equal files create identical first revisions.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();
@@ -120,8 +120,9 @@ public record StoredRevisions(
     }
 
     /**
-     * Refuses to start with a revision older than the last one that ran. Without a run record, any damaged file may be
-     * that revision. A damaged run record still proves that the node has had a revision.
+     * Refuses to start with a revision older than the last one that ran, which the {@link RunRecord} names. If that
+     * record is missing, any damaged revision file is assumed to be the last one. If the record is damaged, it still
+     * proves that the node has had a revision.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);
@@ -180,7 +181,7 @@ public record StoredRevisions(
         return Revision.of(Optional.empty(), origin, 0, List.of(), text);
     }
 
-    /** @param known lists that need not be read or decoded again, by file */
+    /** @param known the allow and deny lists that are already in memory and need not be read again, by file */
     static Desired read(Revision revision, Settings own, Optional<Path> lists, Map<Path, Prefixes> known) {
         return SharedText.read(revision.text(), "revision " + revision.header().number(), own, lists, known)
                 .runnable();
@@ -204,7 +205,7 @@ public record StoredRevisions(
         return warnings;
     }
 
-    /** Stores the first revision. Call this only once it runs, so that a file that fails to start can be corrected. */
+    /** Stores the first revision. Call this only after it has been applied, so that a faulty file is not stored. */
     void storeFirst(Desired own) {
         try {
             if (revision.isPresent() && files.list().isEmpty()) {

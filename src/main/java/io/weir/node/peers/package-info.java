@@ -1,5 +1,5 @@
 /**
- * Connects a node to its cluster: combines membership, shared facts, flow replication and revisions, and reports when
- * the node has received the state of its peers. The protocols are in {@code cluster} and {@code flow}.
+ * Connects a node to its cluster: membership, shared target state, flow replication and configuration revisions.
+ * Reports when the node has received its peers' state. The protocols are in {@code cluster} and {@code flow}.
  */
 package io.weir.node.peers;

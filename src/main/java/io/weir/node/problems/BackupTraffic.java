@@ -18,20 +18,20 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Finds traffic for a VIP that passes this node although another node has the VIP. After a split brain, neighbours may
- * keep the MAC address of the former master. Everything works until that node is switched off.
+ * Detects traffic for a VIP that passes through this node although another node has the VIP. This happens after a split
+ * brain, when neighbours keep the MAC address of the former master. The traffic is still served, but would stop if this
+ * node were switched off.
  */
 public final class BackupTraffic {
 
     /** The grace period after a failover, for packets in flight and keepalived's gratuitous ARP. */
     private static final long SETTLING_MS = 3_000;
 
-    /** The outage ends after this long without traffic, so that short pauses do not end it. */
+    /** The problem is cleared after this long without traffic, so that short pauses do not clear it. */
     private static final long QUIET_MS = 10_000;
 
     private final DataPathCounts counts;
 
-    /** When each VIP last had traffic. */
     private final Map<IpAddress, Long> lastTraffic = new TreeMap<>();
 
     private Map<Place, Long> opened = Map.of();
@@ -44,7 +44,7 @@ public final class BackupTraffic {
 
     /**
      * @param roles the roles by VRRP instance
-     * @param now milliseconds since 1970, as in the roles
+     * @param now the current time in milliseconds since 1970
      */
     public List<Outage> find(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host, long now) {
         boolean hasSettled = roles.values().stream().allMatch(role -> Math.abs(now - role.since()) >= SETTLING_MS);
@@ -65,8 +65,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * The VIPs of other nodes, by proxy number. A routed VIP is reached through a VRRP address, so it counts as this
-     * node's while the node is master of any instance.
+     * Returns the VIPs that other nodes hold, by proxy number. An off-link VIP is reached through a VRRP address, so it
+     * is treated as this node's VIP while the node is the master of any instance.
      */
     private static Map<Integer, IpAddress> foreignVips(
             Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
@@ -88,8 +88,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * The VIPs with new connections or packets since the last poll. Packets are counted per target, so they are ignored
-     * if the target also has connections of a proxy that belongs on this node.
+     * Returns the VIPs that had new connections or packets since the last poll. Packets are counted per target, so a
+     * target's packets are ignored if it also serves a VIP that this node holds.
      */
     private Set<IpAddress> busy(Map<Integer, IpAddress> foreign) {
         Map<Place, Connections> connections = counts.connections();

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Finds groups without a usable target. Reports one outage per proxy, because a proxy may have thousands of groups. */
+/** Finds groups without a usable target. Reports one problem per proxy, which may have thousands of groups. */
 public final class EmptyGroups {
 
     private EmptyGroups() {}
@@ -25,7 +25,7 @@ public final class EmptyGroups {
                 .toList();
     }
 
-    /** Ignores targets of an address family that the proxy has no VIP for, to which a host name may resolve. */
+    /** Whether a group has no usable target. Ignores targets of an address family for which the proxy has no VIP. */
     private static boolean hasNoneLeft(ProxyStatus proxy, List<TargetStatus> group) {
         List<IpAddress> vips = proxy.proxy().listen().addresses();
         return group.stream()

@@ -42,8 +42,8 @@ public final class ForwardingOff {
     }
 
     /**
-     * Why no client at all could be served at the last poll. Only then does the node give up its VIPs: whatever changed
-     * the setting may do the same on the peer, and partial service is better than a pair without a master.
+     * Returns the reason if no client at all could be served at the last poll. The node gives up its VIPs only in that
+     * case. Whatever disabled forwarding may do the same on the peer, and partial service is better than no master.
      */
     public Optional<String> standstill() {
         return standstill;

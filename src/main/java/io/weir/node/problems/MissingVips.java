@@ -22,14 +22,15 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Finds the VIPs that this host should have and does not. The data path needs no address, but neighbours ask for the MAC
- * address of one. A routed VIP needs none, and a backup should not have its VIPs.
+ * Finds VIPs that should be assigned to this host but are not. The data path works without the address, but the kernel
+ * must answer ARP for an on-link VIP. A routed VIP needs no address, and a VRRP backup should not have the VIPs.
+ * The table shows how an absent VIP is classified:
  *
  * <pre>
- * the host            had the VIP in its present role   never had it, and is in its network   else
+ * the host            had the VIP in its present role   never had it; the VIP is on-link      otherwise
  * is alone or master  lost; not ready                   missing                               routed
  * knows no role       missing if no host answers for it missing if no host answers for it     routed
- * is anything else    elsewhere                         elsewhere                             elsewhere
+ * has another role    on another host                   on another host                       on another host
  * </pre>
  */
 public final class MissingVips {
@@ -39,7 +40,7 @@ public final class MissingVips {
     private final VipOwnerRecord stored;
     private final Map<IpAddress, Holding> held;
 
-    /** Never reset, because keepalived removes its addresses when it stops. */
+    /** Whether a VRRP daemon has ever run. Never reset, because a stopped keepalived explains missing VIPs. */
     private boolean hasSeenVrrp;
 
     private boolean areRolesStale;
@@ -58,7 +59,7 @@ public final class MissingVips {
         this.held = new TreeMap<>(stored.read());
     }
 
-    /** @param reported the roles by VRRP instance */
+    /** @param reported the roles that keepalived reported, by VRRP instance */
     public List<Outage> find(Snapshot snapshot, Map<String, VipRole> reported, HostAddresses host) {
         if (reported.isEmpty()
                 && snapshot.settings()
@@ -103,26 +104,27 @@ public final class MissingVips {
                             outages.add(new Outage(Kind.VIP_MISSING, vip.toString(), UnansweredAddresses.text(vip))));
         }
         Map<IpAddress, Holding> lasting = new TreeMap<>(held);
-        lasting.keySet().removeIf(vip -> !host.isOnLink(vip)); // an off-link VIP may be routed after a restart
+        // Do not store off-link VIPs, because after a restart they may be routed to this host and need no address.
+        lasting.keySet().removeIf(vip -> !host.isOnLink(vip));
         stored.write(lasting);
         return outages;
     }
 
-    /** Returns a warning if keepalived had exited at the last poll without reporting STOP. */
+    /** Returns a warning if the last poll found that keepalived has exited without reporting STOP. */
     public Optional<String> silentEnd() {
         return Optional.of("keepalived has ended without a report, so the roles are out of date"
                         + " and this host neither takes nor gives up a VIP: systemctl restart keepalived")
                 .filter(_ -> areRolesStale);
     }
 
-    /** Whether there is no sign of another host to which the VIPs could move. */
+    /** Whether this host seems to have no failover peer: it has no VRRP daemon, no notify FIFO and no cluster. */
     private boolean isAlone(Settings settings) {
         return !hasSeenVrrp
                 && settings.control().vrrpNotifyFifo().isEmpty()
                 && !settings.control().cluster().enabled();
     }
 
-    /** Each VIP with one interface of its listener. */
+    /** Maps each VIP to the first interface of its listener. */
     private static Map<IpAddress, String> vips(Snapshot snapshot) {
         Map<IpAddress, String> vips = new TreeMap<>();
         HostListeners.resolved(snapshot.proxies().stream().map(Snapshot.ProxyStatus::proxy))

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls each source of outages once a second. An outage begins when its source has reported it for {@link
- * Kind#patience}, and ends when the source stops reporting it. Both events are logged.
+ * Polls each detector of problems (outages) once a second. An outage begins when its detector has reported it for the
+ * delay {@link Kind#patience}, and ends when the detector stops reporting it. Both events are logged.
  */
 public final class OutageWatch implements AutoCloseable {
 
@@ -34,10 +34,10 @@ public final class OutageWatch implements AutoCloseable {
     private volatile List<Seen> begun = List.of();
     private Consumer<List<Outage>> listener = _ -> {};
 
-    /** @param seen the outages of the last poll, by subject */
+    /** A detector of one kind of problem, and the problems that it reported at the last poll, by subject. */
     private record Source(Supplier<List<Outage>> outages, Map<String, Seen> seen) {}
 
-    /** @param first when the source first reported the outage */
+    /** A reported problem. {@code first} is the time of its first report, in nanoseconds. */
     private record Seen(Outage outage, long first, boolean hasBegun) {}
 
     /** @param clock the time in nanoseconds */
@@ -46,13 +46,13 @@ public final class OutageWatch implements AutoCloseable {
         this.failures = new LogPause(Duration.ofMinutes(1), clock);
     }
 
-    /** @param outages all present outages of the kind; must not block, and is called by one thread at a time */
+    /** Adds a detector that returns all current problems of one kind. It must not block; calls never overlap. */
     public synchronized OutageWatch add(Kind kind, Supplier<List<Outage>> outages) {
         sources.put(kind, new Source(outages, new LinkedHashMap<>()));
         return this;
     }
 
-    /** Adds a source that reports at most one outage. */
+    /** Adds a detector that reports at most one problem. */
     public OutageWatch addSingle(Kind kind, Supplier<Optional<String>> text) {
         return add(
                 kind,
@@ -60,7 +60,7 @@ public final class OutageWatch implements AutoCloseable {
                         .toList());
     }
 
-    /** @param consumer receives the current outages after each poll */
+    /** Sets the consumer that receives the current problems after each poll. */
     public synchronized void afterLook(Consumer<List<Outage>> consumer) {
         listener = consumer;
     }
@@ -69,7 +69,7 @@ public final class OutageWatch implements AutoCloseable {
         scheduler.every("outages", INTERVAL, this::look);
     }
 
-    /** The present outages, in the order of their kinds. Never waits. */
+    /** Returns the current problems, sorted by kind. Never blocks. */
     public List<Ongoing> all() {
         List<Seen> present = begun;
         long now = clock.getAsLong();
@@ -78,13 +78,13 @@ public final class OutageWatch implements AutoCloseable {
                 .toList();
     }
 
-    /** Polls all sources now. If a source throws, its previous outages stay. */
+    /** Polls all detectors now. If a detector throws an exception, its previous problems are kept. */
     public synchronized void look() {
         List<Seen> present = new ArrayList<>();
         sources.forEach((kind, source) -> {
             try {
                 update(source.seen(), source.outages().get());
-            } catch (RuntimeException failed) { // such as too many open files
+            } catch (RuntimeException failed) { // for example, too many open files
                 failures.write(more -> LOG.warn("cannot check for {}: {}{}", kind.word(), failed, more));
             }
             source.seen().values().stream().filter(Seen::hasBegun).forEach(present::add);
@@ -114,7 +114,7 @@ public final class OutageWatch implements AutoCloseable {
                         Duration.ofNanos(now - ended.first()).toSeconds()));
     }
 
-    /** Waits for a running poll, because the sources read maps that are closed next. */
+    /** Waits for a running poll, because the detectors read BPF maps that the caller closes next. */
     @Override
     public void close() {
         scheduler.close();

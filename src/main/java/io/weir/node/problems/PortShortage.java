@@ -10,9 +10,7 @@ import java.util.OptionalLong;
 /** Detects that new connections are refused for lack of source ports. Not thread-safe. */
 public final class PortShortage {
 
-    /**
-     * How long the outage lasts after a refusal. Clients retransmit a SYN only after seconds, so refusals are sporadic.
-     */
+    /** How long the problem is reported after a refused SYN. Refusals are sporadic, as clients retry after seconds. */
     private static final long LASTS_MS = 30_000;
 
     private final DataPathCounts counts;

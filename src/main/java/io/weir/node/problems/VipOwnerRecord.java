@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Where each VIP was last seen, in a file for the next process. After the version line, each line has a VIP, its
- * interface and its masters, separated by tabs.
+ * A file that tells the next process which VIPs this host had. After the version line, each line has a VIP, its
+ * interface, and the VRRP instances that were master, separated by tabs.
  *
  * @param isResumed whether an earlier process left the data path attached; if not, the file is stale and ignored
  */
@@ -21,7 +21,7 @@ public record VipOwnerRecord(LineFile file, boolean isResumed) {
     /** @param masters the VRRP instances that were master, each with the time at which it became master */
     record Holding(String interfaceName, Set<String> masters) {}
 
-    /** If the file is missing or damaged, a lost VIP is treated as one that this host never had. */
+    /** Reads the VIPs that this host had. Returns an empty map if the file is missing or damaged. */
     Map<IpAddress, Holding> read() {
         Map<IpAddress, Holding> held = new HashMap<>();
         try {

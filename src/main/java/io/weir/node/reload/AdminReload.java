@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Reloads for callers of the admin API, who wait for the result. */
+/** Runs the reloads that are requested through the admin API, and returns their results to the caller. */
 public record AdminReload(Reload reload, ConfigSource source) implements ManagedNode.Reload {
 
     @Override
@@ -33,7 +33,7 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
                 reading -> reload.runSent("sent to the admin API", reading));
     }
 
-    /** Refuses changes to the paths of files that this host reads and writes. */
+    /** Refuses a configuration from the admin API if it changes the paths of files that this host reads or writes. */
     private Wanted withOwnFiles(Wanted wanted) {
         Settings own = reload.running().settings();
         Map<String, String> moved = own.revisions()

@@ -22,7 +22,7 @@ public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> 
     /**
      * A parsed file and the resulting configuration.
      *
-     * @param installer applies the configuration; present only if just the node's own settings come from the file
+     * @param installer applies the configuration; present only if revisions are enabled
      */
     public record Wanted(ConfigFile file, Desired desired, Optional<Consumer<Desired>> installer) {
 
@@ -30,13 +30,12 @@ public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> 
             this(file, desired, Optional.empty());
         }
 
-        /** @throws io.weir.config.ConfigException with every setting that this version cannot run */
+        /** @throws io.weir.config.ConfigException listing every setting that this version does not support */
         static Wanted of(ConfigFile file) {
             return new Wanted(file, file.runnable());
         }
     }
 
-    /** @throws io.weir.config.ConfigException with all errors */
     public Wanted read() {
         requireRegular();
         Wanted wanted = Wanted.of(NodeFile.read(file));
@@ -50,7 +49,7 @@ public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> 
                         : wanted);
     }
 
-    /** Refuses pipes. Reading a pipe waits for its writer, and every later reload would wait as well. */
+    /** Refuses a pipe as the file, because reading it could block forever and hold up every later reload. */
     private void requireRegular() {
         if (Files.exists(file) && !Files.isRegularFile(file) && !Files.isDirectory(file)) {
             throw new ConfigException(

@@ -13,9 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Reports when the content of the configuration file changes: the file is written and closed, replaced by a rename, or
- * reached through a link or directory that was replaced. Editors and orchestrators do this in several steps; the watch
- * reports one change, when the content is complete.
+ * Reports when the content of the configuration file changes: the file is written and closed, is replaced by a rename,
+ * or a symlink or directory on its path is replaced. Editors and orchestrators make such a change in several steps, but
+ * it is reported only once, when the content is complete.
  */
 public final class ConfigWatch implements AutoCloseable {
 
@@ -24,19 +24,18 @@ public final class ConfigWatch implements AutoCloseable {
     private final FileChanges changes = new FileChanges();
     private final Scheduler scheduler = new Scheduler();
 
-    // Used only by the background task after start().
+    // After start(), only the background task uses these fields.
     private PathResolution path;
     private Optional<ByteBuffer> last = Optional.empty();
     private boolean mustReadAgain;
 
-    /** @param changed is called after each change; must not block */
+    /** @param changed called after each change; must not block */
     public ConfigWatch(Path file, Runnable changed) {
         this.file = file;
         this.changed = changed;
         this.path = PathResolution.of(file);
     }
 
-    /** Reports all changes from now on. */
     public ConfigWatch start() {
         watchPath();
         last = content();
@@ -44,7 +43,7 @@ public final class ConfigWatch implements AutoCloseable {
         return this;
     }
 
-    /** Watches all directories on the path. Repeats this if the path changed in the meantime. */
+    /** Watches all directories on the file's path. Repeats if a symlink changed while the watches were added. */
     private void watchPath() {
         do {
             path = PathResolution.of(file);
@@ -61,8 +60,8 @@ public final class ConfigWatch implements AutoCloseable {
     }
 
     /**
-     * Reads the file and reports new content. A file that is missing for a moment during a rename is not a change; the
-     * new file is reported.
+     * Reads the file, and calls the listener if the content has changed. A file that is briefly missing during a rename
+     * does not count as a change.
      *
      * @return false if the file changed while it was read, so that it must be read again
      */
@@ -79,12 +78,12 @@ public final class ConfigWatch implements AutoCloseable {
     }
 
     /**
-     * An empty file counts as missing: a writer truncates the file first, and this can be seen before the kernel
-     * reports the write.
+     * Reads the file. Treats an empty file as missing, because a writer may have truncated it and not yet written the
+     * new content.
      */
     private Optional<ByteBuffer> content() {
         try (InputStream stream = Files.newInputStream(file)) {
-            // A longer file is refused anyway, so the rest does not matter.
+            // Read only one byte more than the size limit, because a longer file is refused anyway.
             return Optional.of(ByteBuffer.wrap(stream.readNBytes(ConfigFile.MAX_BYTES + 1)))
                     .filter(ByteBuffer::hasRemaining);
         } catch (IOException absent) {

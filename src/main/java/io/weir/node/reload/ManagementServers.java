@@ -31,7 +31,7 @@ public final class ManagementServers implements AutoCloseable {
         this.pages = pages;
     }
 
-    /** @throws IllegalStateException if a port is taken or a file cannot be used; then nothing listens */
+    /** @throws IllegalStateException if a port is in use or a file is unusable; both servers are then stopped */
     public void start(ControlPlane settings) {
         try {
             admin = Optional.of(settings.adminApi()).filter(AdminApi::enabled).map(admins);
@@ -48,9 +48,10 @@ public final class ManagementServers implements AutoCloseable {
     }
 
     /**
-     * Reads the files and opens the ports that new settings name. The admin API stays on its port.
+     * Prepares a change of settings by reading the new files and opening the new ports. The admin API's port cannot
+     * change.
      *
-     * @throws IllegalStateException if this is not possible; then the old settings stay in force
+     * @throws IllegalStateException if a file or port cannot be used; the old settings then stay in force
      */
     PreparedChange prepare(ControlPlane settings) {
         Optional<Runnable> adminChange = admin.map(server -> server.prepare(settings.adminApi()));

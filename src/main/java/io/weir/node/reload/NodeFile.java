@@ -18,17 +18,18 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A node's configuration file as it is read at startup. If the file of a list of clients is missing, invalid or empty, the list keeps
- * its previous content, so that the node still starts and still filters clients.
+ * A node's configuration file as it is read at startup. If the file of an allow or deny list is missing, invalid or
+ * empty, the list keeps its previous content, so that the node still starts and still filters clients.
  *
  * @param listWarnings a warning for each list that keeps its previous content
  */
 public record NodeFile(ConfigFile content, List<String> listWarnings) {
 
     /**
-     * Reads the file with its lists. Once a node has revisions, the proxies of its file have no effect, and errors in their lists are ignored.
+     * Reads the configuration file with its allow and deny lists. Errors in the lists are ignored if the node has a
+     * stored revision, because the file's proxies then have no effect.
      *
-     * @throws ConfigException with all errors
+     * @throws ConfigException with all errors in the file
      */
     public static ConfigFile read(Path file) {
         try {
@@ -41,7 +42,7 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         }
     }
 
-    /** Empty if the file has other errors, or is a pipe, which can be read only once. */
+    /** Reads the file without its lists. Returns empty if it has errors, or is a pipe that cannot be read again. */
     private static Optional<ConfigFile> withoutLists(Path file) {
         try {
             return Optional.of(file)
@@ -52,12 +53,11 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         }
     }
 
-    /** @throws ConfigException with all errors */
     public static NodeFile atStart(Path file) {
         return atStart(file, StoredClientLists::of);
     }
 
-    /** @param copies finds the saved lists for a pin path */
+    /** @param copies returns the saved allow and deny lists for a pin path */
     static NodeFile atStart(Path file, Function<Path, StoredClientLists> copies) {
         ConfigFile read;
         try {

@@ -19,8 +19,9 @@ import java.util.Properties;
 import java.util.stream.Stream;
 
 /**
- * A file that lets the command line find a running node whose configuration file is invalid or unreadable. It has that
- * file's path and the node's location. It contains no key, so everyone may read it.
+ * A file that lets the command line find a running node even if the configuration file is invalid or unreadable. It
+ * contains the configuration file's path, the pin path and the admin API's address. It contains no API key, so all
+ * users may read it.
  */
 public final class NodeRecord {
 
@@ -28,7 +29,7 @@ public final class NodeRecord {
 
     private NodeRecord() {}
 
-    /** The file beside a node's {@link ReloadRecord}. */
+    /** Returns the path of this file, which is next to the node's {@link ReloadRecord}. */
     static Path beside(Path reloadRecord) {
         return reloadRecord.resolveSibling(reloadRecord.getFileName() + SUFFIX);
     }
@@ -69,7 +70,7 @@ public final class NodeRecord {
         return Optional.ofNullable(values.getProperty(name)).map(Path::of);
     }
 
-    /** Finds the running node that was started with a file. Falls back to the readable parts of the file. */
+    /** Finds the running node that uses a configuration file. Falls back to the valid parts of that file. */
     public static Optional<NodeLocation> find(Path source) {
         Optional<NodeLocation> written = DamagedFile.location(source);
         Optional<String> key = written.flatMap(node -> node.adminApi().apiKey());
@@ -108,7 +109,7 @@ public final class NodeRecord {
         }
     }
 
-    /** Adds the keys from the last reload, if this user may read them (root or the node's user). */
+    /** Adds the API keys from the last reload, if this user may read them (root or the node's user). */
     private static NodeLocation reloaded(NodeLocation node) {
         try {
             return NodeLocation.of(

@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Completes the configuration file of a node with revisions. A reload takes only the node's own settings and the client
- * list files from it, and the rest from the current revision.
+ * Merges a node's configuration file with the current revision. If revisions are enabled, a reload takes only the
+ * node-specific settings and the allow and deny lists from the file, and everything else from the revision.
  */
 public final class OwnFile implements UnaryOperator<Wanted> {
 
@@ -31,26 +31,26 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** A collision with another node's change is refused within this time. Slower refusals are not retried. */
+    /** A refusal within this time may be a conflict with another node's change, and is retried. Later ones are not. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
     private final Consumer<Desired> installer;
     private volatile Desired known;
 
-    /** @param known the file's content at the start */
+    /** @param known the content of the configuration file when the node started */
     public OwnFile(RevisionService revisions, Consumer<Desired> installer, Desired known) {
         this.revisions = revisions;
         this.installer = installer;
         this.known = known;
     }
 
-    /** @throws io.weir.config.ConfigException if the shared part of the file was edited, which would have no effect */
+    /** @throws io.weir.config.ConfigException if the file's proxies or cluster-wide settings were edited */
     @Override
     public Wanted apply(Wanted read) {
         Desired file = read.desired();
         if (!file.settings().revisions()) {
-            return read; // the reload refuses this, because disabling revisions needs a restart
+            return read; // the caller refuses this file, because disabling revisions needs a restart
         }
         ListUpdate lists = revisions.readLists();
         Desired whole = revisions.completed(file, lists);
@@ -77,21 +77,21 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     }
 
     /**
-     * Whether the file's shared part was edited: it is not empty, and differs from both the last file and the running
-     * revision.
+     * Whether the file's proxies or cluster-wide settings were edited: they are present, and differ from both the
+     * previous file and the running revision.
      */
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))
                 .noneMatch(other -> SharedText.isSame(file, other));
     }
 
-    /** Nodes that are reloaded at the same moment refuse each other's revisions, so each retries after a random pause. */
+    /** Stores changed lists in a revision. Retries after a random pause, because simultaneous reloads conflict. */
     private void replaceLists(ListUpdate lists) {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long began = System.nanoTime();
             try {
-                // A revision of an earlier version does not store its lists. Store them first, so that a rollback can
-                // restore them.
+                // First store the current lists, so that a rollback can restore them. A revision from an earlier
+                // version of Weir does not contain them.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

@@ -20,7 +20,7 @@ import java.util.stream.StreamSupport;
  */
 public record PathResolution(Set<DirectoryEntry> entries) {
 
-    /** The kernel's limit; a path with more links is a loop. */
+    /** The kernel's limit on symlinks in one path. A path with more is treated as a loop. */
     private static final int MAX_LINKS = 40;
 
     static PathResolution of(Path file) {
@@ -48,7 +48,7 @@ public record PathResolution(Set<DirectoryEntry> entries) {
             } else if (Files.isDirectory(child)) {
                 directory = child;
             } else {
-                break; // the file itself, or a missing entry
+                break; // reached the file itself, or an entry that does not exist
             }
         }
         return new PathResolution(entries);
@@ -60,7 +60,7 @@ public record PathResolution(Set<DirectoryEntry> entries) {
                 .toList();
     }
 
-    /** Empty if the link was removed in the meantime. */
+    /** Returns the target of a symlink, or an empty path if the symlink has just been removed. */
     private static Path target(Path link) {
         try {
             return Files.readSymbolicLink(link);

@@ -49,7 +49,7 @@ public final class Reload {
 
     /**
      * @param unresolved selects the host names that have no known address
-     * @param clusters rereads the files that the cluster settings name
+     * @param clusters rereads the cluster's keyring
      * @param ended runs after each reload, before its result is published; must not throw
      */
     public Reload(
@@ -70,20 +70,23 @@ public final class Reload {
     }
 
     /**
-     * Applies the configuration and reports the result in the log and in the reload record.
+     * Applies the configuration, and reports the result in the log and in the {@link ReloadRecord}.
      *
-     * @param why the reason, for the log
-     * @return what has changed
+     * @param why the reason for the reload, for the log
+     * @return the changes that were applied
      * @throws ConfigException with all errors in the configuration
-     * @throws RefusedException if it contradicts the present state
-     * @throws DataplaneException if the data path refused; the previous configuration is then restored
+     * @throws RefusedException if the configuration conflicts with the current state
+     * @throws DataplaneException if the data path refused the change; the previous configuration is then restored
      * @throws IllegalStateException if a port or a file cannot be used
      */
     public List<Change> run(String why, Supplier<Wanted> reading) {
         return run(why, reading, counts::failed);
     }
 
-    /** Applies a configuration from a request. A failure does not raise {@code reload_failed}: the caller gets the error, and the file is not at fault. */
+    /**
+     * Applies a configuration that was sent to the admin API. A failure does not raise the problem {@code
+     * reload_failed}, because the caller gets the error and the configuration file is not at fault.
+     */
     List<Change> runSent(String why, Supplier<Wanted> reading) {
         return run(why, reading, (result, _) -> counts.failedForCaller(result));
     }
@@ -138,7 +141,7 @@ public final class Reload {
         return unsaved;
     }
 
-    /** What a reload would change. Does not test whether the data path and the ports would accept it. */
+    /** Returns the changes that a reload would make, without testing whether they can be applied. */
     public List<Change> preview(Wanted wanted) {
         return Changes.between(running(), wanted.desired());
     }
@@ -181,7 +184,7 @@ public final class Reload {
         refuse(wanted, wrong);
     }
 
-    /** Only new host names must resolve. Names that are in use keep their addresses or wait for one. */
+    /** Requires new host names to resolve. A name that is already configured may be unresolved. */
     private void requireNames(Wanted wanted, Desired running) {
         Set<String> newHosts = new HashSet<>();
         wanted.desired().proxies().stream().flatMap(Proxy::requiredHosts).forEach(newHosts::add);

@@ -17,18 +17,18 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds the edits of a valid file that the running node would refuse in a reload, from its {@link ReloadRecord}. */
+/** Predicts which edits of a valid configuration file the running node would refuse in a reload. */
 public final class ReloadForecast {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReloadForecast.class);
 
     private ReloadForecast() {}
 
-    /** One line for each edit. Empty if no node runs for this file, or if this user may not read the node's records. */
+    /** Returns a message for each refused edit; none if no node uses the file or its records are unreadable. */
     public static List<String> refusals(Path file) {
         try {
             return Optional.of(file)
-                    .filter(Files::isRegularFile) // a pipe has been read already
+                    .filter(Files::isRegularFile) // a pipe cannot be read a second time
                     .flatMap(NodeRecord::find)
                     .filter(node -> PinLock.holder(node.pinPath()).isPresent())
                     .map(node -> {

@@ -11,9 +11,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A file with the result of the last reload, for the process that sent the signal. The first line has the number of the
- * reload, which grows by one each time, and {@code running} or the result. The other lines have the changes or the
- * errors.
+ * A file with the result of the last reload, which {@code weir reload} reads after sending SIGHUP. The first line has
+ * the reload's sequence number, and {@code running} or the result. The other lines list the changes or the errors.
  */
 public final class ReloadRecord {
 
@@ -29,7 +28,6 @@ public final class ReloadRecord {
      */
     public record Entry(long number, Optional<Result> result, List<String> lines) {
 
-        /** The changes of a successful reload. */
         public List<Change> changes() {
             return lines.stream().map(ReloadRecord::change).toList();
         }
@@ -40,7 +38,7 @@ public final class ReloadRecord {
         this.number = lastNumber(file);
     }
 
-    /** Continues the numbers in an existing file. */
+    /** Opens the record. Sequence numbers continue from the number in an existing file. */
     public static ReloadRecord open(Path file) {
         return new ReloadRecord(file);
     }
@@ -58,17 +56,15 @@ public final class ReloadRecord {
         write(RUNNING, List.of());
     }
 
-    /** Records a successful reload with its changes. */
     void succeed(Result result, List<Change> changes) {
         write(result.word(), changes.stream().map(ReloadRecord::text).toList());
     }
 
-    /** Records a failed reload with its reasons. */
     public void fail(Result result, List<String> reasons) {
         write(result.word(), reasons);
     }
 
-    /** Tab-separated columns. A value has no tab and is never empty, so an empty column means an absent value. */
+    /** Formats a change as tab-separated columns. An empty column means no value, as real values are never empty. */
     private static String text(Change change) {
         return String.join(
                 "\t",
@@ -98,7 +94,8 @@ public final class ReloadRecord {
     }
 
     /**
-     * Records the content of the node's file if revisions are enabled, because it then differs from the configuration.
+     * Saves the content of the configuration file if revisions are enabled, because it then differs from the running
+     * configuration.
      */
     public void recordOwnFile(Desired content) {
         if (content.settings().revisions()) {
@@ -110,7 +107,7 @@ public final class ReloadRecord {
         return record.resolveSibling(record.getFileName() + ".own.edn");
     }
 
-    /** Removes the files, because the node has stopped. */
+    /** Removes the record and its related files. Call this when the node stops. */
     public void remove() {
         Stream.of(file, configuration(file), ownFile(file), NodeRecord.beside(file))
                 .forEach(path -> RuntimeFile.RELOAD.at(path).remove());
@@ -123,14 +120,14 @@ public final class ReloadRecord {
     }
 
     /**
-     * A write error does not fail the reload. Only the owner may read the file, because a configuration can contain a
-     * key.
+     * Writes a file that only its owner may read, because a configuration can contain an API key. A write error does
+     * not fail the reload.
      */
     private static void write(Path file, List<String> lines) {
         RuntimeFile.RELOAD.at(file).tryWrite(lines, "'weir reload' and 'weir diff' may miss this reload");
     }
 
-    /** Empty if there was no reload yet. */
+    /** Reads the record of the last reload; empty if there has been no reload. */
     public static Optional<Entry> read(Path file) {
         try {
             List<String> lines = RuntimeFile.RELOAD.at(file).lines();

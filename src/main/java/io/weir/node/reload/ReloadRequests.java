@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 
 /**
  * Runs reloads on a separate thread, for callers that do not wait. All requests that arrive during a reload are merged
- * into one more reload. It starts after the last of them, so it sees their changes to the file.
+ * into one further reload, which starts after them and therefore sees their changes to the file.
  */
 public final class ReloadRequests implements AutoCloseable {
 
@@ -20,7 +20,7 @@ public final class ReloadRequests implements AutoCloseable {
             Thread.ofPlatform().name("weir-reload").daemon().unstarted(this::run);
     private boolean closed;
 
-    /** @param reload receives the reasons for the reload; must not throw */
+    /** @param reload runs a reload, and receives the reasons for the log; must not throw */
     public ReloadRequests(Consumer<String> reload) {
         this.reload = reload;
     }
@@ -45,7 +45,7 @@ public final class ReloadRequests implements AutoCloseable {
         }
     }
 
-    /** Empty once closed. */
+    /** Waits for reload requests and returns their reasons. Returns an empty collection after {@link #close}. */
     private synchronized Collection<String> next() throws InterruptedException {
         while (reasons.isEmpty() && !closed) {
             wait();
@@ -55,7 +55,7 @@ public final class ReloadRequests implements AutoCloseable {
         return taken;
     }
 
-    /** Waits for a running reload, with a timeout because the file's disk may hang. */
+    /** Waits for a running reload, but with a timeout, because reading the file may hang on a faulty disk. */
     @Override
     public void close() {
         synchronized (this) {

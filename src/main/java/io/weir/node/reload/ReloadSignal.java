@@ -9,13 +9,13 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
-/** Requests a reload from the node on a pin path by SIGHUP, and waits for the result in the node's reload record. */
+/** Sends SIGHUP to a running node, and waits until the node writes the result to its {@link ReloadRecord}. */
 public final class ReloadSignal {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_MS = 10;
 
-    /** A hexadecimal mask whose lowest bit is signal 1. A JVM that starts with SIGHUP ignored keeps ignoring it. */
+    /** Matches if a process ignores SIGHUP, the lowest bit of SigIgn. A JVM that inherits this never handles it. */
     private static final Pattern IGNORES_HANG_UP = Pattern.compile("SigIgn:.*[13579bdf]");
 
     private static final Pattern STOPPED = Pattern.compile("State:\\s+T .*");
@@ -37,7 +37,7 @@ public final class ReloadSignal {
                     + ") ignores SIGHUP, as nohup has it: reload by POST /api/v1/reload, or start it with setsid");
         }
         Path file = ReloadRecord.of(pinPath);
-        // A reload with a higher number starts after this line, so it reads the present file.
+        // Read the number first. Any reload with a higher number starts later, so it sees the current file.
         long before = ReloadRecord.lastNumber(file);
         Libc.hangUp(node.get().pid());
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
@@ -60,7 +60,7 @@ public final class ReloadSignal {
                 + ") has not reported the result of the reload within " + TIMEOUT.toSeconds() + " s: see its log");
     }
 
-    /** Whether a line of the process's status in proc(5) matches. */
+    /** Whether any line of /proc/PID/status matches the pattern. */
     private static boolean hasStatus(long pid, Pattern line) {
         return KernelFile.lines("/proc/" + pid + "/status").stream().anyMatch(line.asMatchPredicate());
     }

@@ -13,17 +13,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * The configuration of a running node, as another process can read it.
- *
- * @param showsSecrets whether it includes the node's secrets
- */
+/** The configuration of a running node, as another process reads it. Secrets may be replaced by a placeholder. */
 public record RunningConfig(Desired desired, boolean showsSecrets) {
 
-    /** A placeholder that is valid as a secret. */
+    /** Replaces the secrets that the admin API hides, so that the configuration can still be parsed. */
     private static final String NOT_SHOWN = "not-shown-by-the-admin-api";
 
-    /** Parses the admin API's response. */
     public static RunningConfig fromAdminApi(Map<?, ?> tree) {
         Object whole = HiddenSecrets.complete(tree, _ -> Optional.of(NOT_SHOWN));
         return new RunningConfig(ConfigParts.file(whole).desired(), false);
@@ -35,7 +30,7 @@ public record RunningConfig(Desired desired, boolean showsSecrets) {
     }
 
     public List<Change> changesTo(Desired wanted) {
-        // The admin API hides command arguments from the read-only key, so they cannot be compared.
+        // The admin API hides command arguments from a caller with the read-only key, so do not compare them.
         Map<String, List<String>> commands =
                 new LinkedHashMap<>(wanted.settings().commands());
         commands.replaceAll((name, words) -> {

@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Tracks API changes that are not in the node's file, and that the next reload or start would undo. A node with
- * revisions has none.
+ * Tracks changes made through an API that are not in the configuration file, and that the next reload or restart would
+ * undo. If revisions are enabled, there are no such changes, because every change is stored.
  */
 public final class UnsavedChanges {
 
@@ -25,13 +25,13 @@ public final class UnsavedChanges {
         this.running = running;
     }
 
-    /** Records the configuration of a file that was applied. */
+    /** Records the content of the configuration file after it was applied, as the baseline for comparisons. */
     public synchronized void read(Desired desired) {
         file = Optional.of(desired).filter(_ -> !desired.settings().revisions());
         compared = Optional.empty();
     }
 
-    /** Suspends the comparison during a reload, when differences do not come from an API. */
+    /** Suspends the comparison with the file during a reload, whose changes must not count as API changes. */
     synchronized void reloading(boolean now) {
         isReloading = now;
     }

@@ -34,9 +34,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reconstructs the state of targets from the pinned tables of a version that had no state files. A target with slots
- * was healthy. A target without slots is checked once: if the check fails, it was unhealthy. Otherwise the operator had
- * removed it, and it stays drained. The tables cannot distinguish a drain from forced health or an open circuit.
+ * Reconstructs the state of targets after an upgrade from a version that had no state files, using the pinned Maglev
+ * tables. A target that has slots in a table was healthy. A target without slots is checked once. If the check fails,
+ * the target was unhealthy; otherwise the operator had taken it out of service, and it stays drained. The tables cannot
+ * distinguish a drain from forced health or an open circuit breaker.
  */
 final class InheritedWeights {
 
@@ -45,7 +46,7 @@ final class InheritedWeights {
     private InheritedWeights() {}
 
     /**
-     * Adds the health and drains that keep the traffic shares as they are in the tables.
+     * Adds health results and drains to the state, so that each target keeps its share of the pinned Maglev tables.
      *
      * @param checked the names of the proxies that have health checks
      */
@@ -93,14 +94,15 @@ final class InheritedWeights {
                                 target,
                                 target.endpoint());
                     }
-                    case CheckResult.NotMade _ -> {} // it waits for its first result, like a new target
+                    case CheckResult.NotMade _ -> {} // the target waits for its first result, like a new target
                 }
             });
         }
     }
 
     /**
-     * Marks targets with slots as healthy. Returns the targets without slots that the stored state does not explain.
+     * Marks the targets that have Maglev slots as healthy. Returns the targets that have no slots for a reason that the
+     * stored state does not show.
      */
     private static Map<ProxyTarget, Probe> takenOut(
             Image image, Desired desired, Function<String, List<IpAddress>> addresses, StoredState state, long now) {
@@ -135,9 +137,9 @@ final class InheritedWeights {
     }
 
     /**
-     * The endpoints with slots in any group of a proxy; empty if the tables do not have its listener.
+     * Returns the targets that have slots in any Maglev table of a proxy; empty if the proxy is not in the pinned maps.
      *
-     * @param indices a cache of each slice's targets, because proxies may share slices
+     * @param indices a cache of the targets in each Maglev table, because proxies may share tables
      */
     private static Optional<Set<Endpoint>> served(Image image, Proxy proxy, Map<Image.Slice, BitSet> indices) {
         Set<Integer> numbers = new HashSet<>();

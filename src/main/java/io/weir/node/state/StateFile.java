@@ -41,8 +41,9 @@ final class StateFile {
         }
 
         /**
-         * A data path that disappeared without a reboot was detached on purpose. The next one under its pin path is the
-         * same load balancer only if it has the same configuration file.
+         * Whether a state file with this header belongs to the same load balancer. If the data path disappeared without
+         * a reboot, it was detached on purpose, and the state applies only if the configuration file's path is the
+         * same.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());
@@ -76,10 +77,7 @@ final class StateFile {
         return Files.exists(path, LinkOption.NOFOLLOW_LINKS);
     }
 
-    /**
-     * Reads all of the state or none. An unreadable file does not prevent the start, because the node can serve without
-     * it.
-     */
+    /** Reads the state. Returns an empty state if any part of the file is unreadable, so that the node can start. */
     StoredState read() {
         try {
             return file.read().map(text -> parse(text.lines().toList())).orElseGet(StoredState::empty);
@@ -154,14 +152,14 @@ final class StateFile {
         }
     }
 
-    /** Clears a write failure, when there is nothing to store and no file. */
+    /** Clears the last write error. Call this when there is nothing to store and no file exists. */
     void clearFailure() {
         failure = Optional.empty();
     }
 
     /**
-     * Why the last write failed, or why earlier state was lost. A loss is reported until the operator removes the
-     * renamed file.
+     * Returns why the last write failed, or why earlier state was lost. A loss is reported until the operator removes
+     * the unreadable file, which was renamed to end in {@code .unread}.
      */
     Optional<String> trouble() {
         return failure.or(() -> Files.exists(aside(), LinkOption.NOFOLLOW_LINKS)
@@ -169,12 +167,11 @@ final class StateFile {
                 : Optional.empty());
     }
 
-    /** Why the last write failed. */
     Optional<String> failure() {
         return failure;
     }
 
-    /** Why an existing file could not be read. */
+    /** Returns why an existing state file could not be read at startup. */
     Optional<String> loss() {
         return loss;
     }

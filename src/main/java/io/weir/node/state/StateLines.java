@@ -24,7 +24,7 @@ import java.util.StringJoiner;
 
 /**
  * The lines of a state file. Words are separated by one blank. TARGET is a proxy's name and an endpoint, TIME is milliseconds since
- * 1970, and STAMP is a time of the cluster: milliseconds, counter and node.
+ * 1970, and STAMP is a hybrid logical clock value: milliseconds, counter and node.
  *
  * <pre>
  * drain TARGET TIME timeout initial left draining | completed TIME | timeout TIME
@@ -40,8 +40,8 @@ import java.util.StringJoiner;
  * recovery TARGET TIME
  * </pre>
  *
- * @param offset the wall clock minus the engine's clock. It is read once, so that equal states give equal lines
- * @param started the start time on the engine's clock. Later times in a file are reduced to it
+ * @param offset the wall clock minus the engine's clock. It is fixed, so that equal states give equal lines
+ * @param started the process's start time on the engine's clock. Times read from a file are capped at this value
  */
 record StateLines(long offset, long started) {
 
@@ -121,7 +121,7 @@ record StateLines(long offset, long started) {
         return healthy ? "up" : "down";
     }
 
-    /** Replaces line breaks, because an error text may quote a target's response. */
+    /** Joins words into a line. Line breaks become spaces, because an error text may quote a target's response. */
     private static String line(Object... words) {
         StringJoiner line = new StringJoiner(" ");
         for (Object word : words) {
@@ -170,7 +170,7 @@ record StateLines(long offset, long started) {
         };
     }
 
-    /** A half-open trial restarts, because no process counted its connections' outcomes in the meantime. */
+    /** Parses a circuit breaker. A half-open breaker restarts its trial, as no results were counted meanwhile. */
     private Circuit circuit(Words words) {
         long since = time(words);
         long usual = words.number();
@@ -216,7 +216,6 @@ record StateLines(long offset, long started) {
         return Math.min(Long.parseLong(words.next()) - offset, started);
     }
 
-    /** The words of a line, read from left to right. */
     private static final class Words {
 
         private final Deque<String> left;

@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the state of a node's targets and interfaces, and restores it in the next process before the first weight is
- * written. Operator decisions and circuits are on disk. Health and recovery are in /run, which a reboot clears. A
- * separate thread writes the files, so that a slow disk never delays the engine.
+ * Stores the state of a node's targets and interfaces, and restores it in the next process before any weight is written
+ * to the data path. Operator commands and circuit breakers are stored on disk. Health and recovery are stored in /run,
+ * which a reboot clears. A separate thread writes the files, so that a slow disk never delays the engine.
  */
 public final class StateStore implements AutoCloseable {
 
@@ -38,13 +38,10 @@ public final class StateStore implements AutoCloseable {
 
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /** A command returns after this time even if the disk hangs, because it has already taken effect. */
+    /** The longest time that a command waits for its state to be written. The command has already taken effect. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    /**
-     * After a write, the thread pauses this many times as long as the write took. That matters with thousands of
-     * targets.
-     */
+    /** The pause after a write, as a multiple of its duration. This limits the cost with thousands of targets. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;
@@ -87,7 +84,7 @@ public final class StateStore implements AutoCloseable {
         this.wasKept = this.observations.exists();
     }
 
-    /** Without a boot id, reboots go unnoticed, and only the configuration's path identifies the load balancer. */
+    /** Identifies this load balancer. If the boot id is unreadable, only the configuration file's path is compared. */
     private static StateFile.Origin origin(Optional<Path> configuration, boolean isAdopted) {
         String boot = KernelFile.text("/proc/sys/kernel/random/boot_id");
         String file = configuration
@@ -96,15 +93,15 @@ public final class StateStore implements AutoCloseable {
         return new StateFile.Origin(boot.isEmpty() ? "unknown" : boot, file, isAdopted);
     }
 
-    /** Whether a version without state files left the pinned data path, so that its tables are the only record. */
+    /** Whether the pinned data path comes from a version without state files, so that only its maps show the state. */
     public boolean isInherited() {
         return isAdopted && !wasKept;
     }
 
     /**
-     * Restores the stored state in the engine and the cluster. Call it before the first configuration is applied.
+     * Restores the stored state in the engine and the cluster. Call this before the first configuration is applied.
      *
-     * @param inherited the pinned tables, if {@link #isInherited}
+     * @param inherited the content of the pinned maps, if {@link #isInherited} is true
      * @param addresses resolves a host name
      */
     public void restore(Desired desired, Optional<Image> inherited, Function<String, List<IpAddress>> addresses) {
@@ -121,7 +118,7 @@ public final class StateStore implements AutoCloseable {
                 .collect(Collectors.toSet());
         inherited.ifPresent(image -> InheritedWeights.explain(image, desired, checked, addresses, state, engine.now()));
         state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
-        // A new data path must not send traffic to a target because of an old check result.
+        // If the data path is new, discard healthy results, so that no target gets traffic because of an old check.
         state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
         if (cluster.isEmpty()) {
             state.draining().clear();
@@ -130,11 +127,12 @@ public final class StateStore implements AutoCloseable {
         engine.tell(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
         if (!wasKept) {
-            observations.write(state); // if this process dies early, the next must not treat its weights as inherited
+            // Create the file now. If this process died first, the next would assume a version without state files.
+            observations.write(state);
         }
     }
 
-    /** Stores each change from now on. Call it when the first configuration is in force. */
+    /** Starts storing each change. Call this after the first configuration has been applied. */
     public void start() {
         isStarted = true;
         Thread.ofPlatform().name("weir-state").daemon().start(this::follow);
@@ -170,18 +168,16 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        // Write this file last: until now it may have held the only copy of inherited drains.
+        // Write this file last, because it may hold the only copy of the drains that InheritedWeights guessed.
         observations.write(StoredState.observations(state));
     }
 
-    /** Returns when the current state is stored, or when that has failed; see {@link #trouble}. */
+    /** Blocks until the current state is written, or the write has failed. {@link #trouble} reports failures. */
     public void flush() {
         runWithTimeout(this::store);
     }
 
-    /**
-     * Runs the work on another thread, because interrupting the caller would close the file in the middle of a write.
-     */
+    /** Runs the work on another thread, because an interrupt of the caller would close the file in mid-write. */
     private static void runWithTimeout(Runnable work) {
         try {
             if (!Thread.ofVirtual().name("weir-state-flush").start(work).join(FLUSH_TIMEOUT)) {

@@ -19,14 +19,14 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The state that a node passes to its next process. Times are milliseconds of the engine's clock.
+ * The state that a node saves for its next process. Times are milliseconds of the engine's clock.
  *
  * @param health the results of this node's own checks
  * @param backSince when each target's recovery began
  * @param interfaces the interfaces that the operator has attached (true) or detached (false)
- * @param facts the cluster's shared facts, with their timestamps
- * @param draining the peers whose connections the drains wait for
- * @param inherited the targets whose drains {@link InheritedWeights} has guessed, which are never sent to peers
+ * @param facts the target state that is shared with the cluster, with timestamps
+ * @param draining the peers whose connections must end before the drains are complete
+ * @param inherited the targets whose drains {@link InheritedWeights} has guessed; these drains are never sent to peers
  */
 record StoredState(
         Map<ProxyTarget, Drain> drains,
@@ -53,7 +53,7 @@ record StoredState(
                 new HashMap<>());
     }
 
-    /** The part that survives a reboot. */
+    /** Extracts the state that must survive a reboot: drains, overrides and circuit breakers. */
     static StoredState decisions(State state, Map<FactKey, SharedFact> facts) {
         StoredState stored = empty();
         stored.drains.putAll(state.conditions().drains());
@@ -72,7 +72,7 @@ record StoredState(
         return stored;
     }
 
-    /** The part that is stale after a reboot. */
+    /** Extracts the state that a reboot makes stale: health check results and recovery times. */
     static StoredState observations(State state) {
         StoredState stored = empty();
         stored.health.putAll(state.checks().own());
@@ -93,12 +93,12 @@ record StoredState(
         backSince.putAll(other.backSince);
     }
 
-    /** Whether a drain, forced health or circuit may explain why the target gets no traffic. */
+    /** Whether a drain, forced health or a circuit breaker may explain why the target gets no traffic. */
     boolean explains(ProxyTarget target) {
         return drains.containsKey(target) || forced.containsKey(target) || circuits.containsKey(target);
     }
 
-    /** The conditions that may be sent to peers, which excludes guessed drains. */
+    /** Returns the target state that may be sent to peers. Omits drains that {@link InheritedWeights} guessed. */
     Conditions shareable() {
         Map<ProxyTarget, Drain> certain = new HashMap<>(drains);
         certain.keySet()

@@ -1,5 +1,5 @@
 /**
- * Stores a node's runtime state in files for its next process: drains, forced health, detached interfaces, circuits,
- * health and recovery. Reads the engine's state and the cluster's facts, and restores both at a start.
+ * Stores a node's runtime state in files for its next process: drains, forced health, detached interfaces, circuit
+ * breakers, health and recovery. Reads this state from the engine and the cluster, and restores it at startup.
  */
 package io.weir.node.state;

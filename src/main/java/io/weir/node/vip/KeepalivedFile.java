@@ -27,7 +27,7 @@ public final class KeepalivedFile {
     private final Set<Path> fifos = new HashSet<>();
     private final Map<IpAddress, String> devices = new LinkedHashMap<>();
 
-    /** The value of each keyword, by instance; empty for a keyword without a value. The key "" holds global_defs. */
+    /** The value of each keyword ("" if it has none), by VRRP instance. global_defs is stored as the instance "". */
     private final Map<String, Map<String, String>> keywords = new HashMap<>();
 
     private boolean isUnderstood = true;
@@ -69,7 +69,7 @@ public final class KeepalivedFile {
         return instances;
     }
 
-    /** The interface on which each instance receives adverts. */
+    /** Returns the interface on which each VRRP instance receives advertisements. */
     public Map<String, String> interfaces() {
         return interfaces;
     }
@@ -90,10 +90,10 @@ public final class KeepalivedFile {
         return found;
     }
 
-    /** The instances that rely on gratuitous ARP after a failover, but do not repeat it periodically. */
+    /** Returns the VRRP instances that rely on gratuitous ARP after a failover, but do not repeat it periodically. */
     public List<String> withoutRefresh() {
         return instances.entrySet().stream()
-                // Switches learn the port of a virtual MAC address from the adverts.
+                // A virtual MAC address needs no gratuitous ARP, because switches learn it from VRRP advertisements.
                 .filter(entry -> !hasVirtualMac(entry.getKey(), entry.getValue())
                         || value(entry.getValue(), "vmac_xmit_base").isPresent())
                 .map(Map.Entry::getValue)
@@ -105,7 +105,10 @@ public final class KeepalivedFile {
                 .toList();
     }
 
-    /** An address is on the instance's macvlan if it has the instance's interface and the family of its first address. */
+    /**
+     * Whether keepalived puts the address on the instance's macvlan. It does so with use_vmac, if the address has the
+     * instance's interface and the same family as the instance's first address.
+     */
     private boolean hasVirtualMac(IpAddress address, String instance) {
         boolean isOfItsFamily = instances.entrySet().stream()
                 .filter(entry -> entry.getValue().equals(instance))
@@ -120,7 +123,7 @@ public final class KeepalivedFile {
         return Optional.ofNullable(keywords.getOrDefault(instance, Map.of()).get(keyword));
     }
 
-    /** Whether the file uses the script {@code weir-vips}, which moves the addresses that the file does not list. */
+    /** Whether the file runs the script {@code weir-vips}, which gets the VIPs from Weir instead of from this file. */
     public boolean followsWeir() {
         return followsWeir;
     }
@@ -130,7 +133,7 @@ public final class KeepalivedFile {
         return tracksReadiness;
     }
 
-    /** False if the file has parameters, conditions or loops. They are not expanded, so the results may be incomplete. */
+    /** Returns false if the file has variables, conditions or loops, which this parser does not expand. */
     public boolean isUnderstood() {
         return isUnderstood;
     }
@@ -151,7 +154,7 @@ public final class KeepalivedFile {
         }
     }
 
-    /** A line with a host condition counts as if the condition were true. */
+    /** Stores a keyword with its value. A leading {@code @host} condition is treated as true. */
     private void putKeyword(String instance, List<String> words) {
         int at = words.size() > 1 && words.getFirst().startsWith("@") ? 1 : 0;
         keywords.computeIfAbsent(instance, _ -> new HashMap<>())

@@ -22,10 +22,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads keepalived's notify FIFO. Weir or keepalived creates the FIFO, whichever starts first. When keepalived stops,
- * it removes a FIFO that it has created, and it may create another one at the same path later. So the path is checked
- * every second against the inode of the open FIFO. The FIFO is also opened for writing, or the reader would get EOF
- * while keepalived is not running.
+ * Reads keepalived's notify FIFO. Weir or keepalived creates the FIFO, whichever starts first. keepalived removes a
+ * FIFO of its own when it stops, and may create a new one later. So this class checks every second that the path still
+ * has the inode of the open FIFO. The FIFO is opened for writing too, so that the reader gets no EOF while keepalived
+ * is not running.
  */
 final class NotifyFifo implements AutoCloseable {
 
@@ -43,7 +43,6 @@ final class NotifyFifo implements AutoCloseable {
     private volatile @Nullable Opened opened;
     private volatile Optional<String> trouble = Optional.empty();
 
-    /** @param inode the FIFO's inode number at the time it was opened */
     private record Opened(FileChannel channel, Object inode) {}
 
     /**
@@ -54,7 +53,7 @@ final class NotifyFifo implements AutoCloseable {
         this.path = path;
         this.lines = lines;
         this.onPoll = onPoll;
-        // A blocking read would occupy the carrier thread of a virtual thread.
+        // Use a platform thread, because a blocking read would occupy the carrier thread of a virtual thread.
         this.reader = Thread.ofPlatform().daemon().name("weir-vrrp").start(this::read);
         this.watcher = Thread.ofVirtual().name("weir-vrrp-watch").start(this::watch);
     }
@@ -96,7 +95,7 @@ final class NotifyFifo implements AutoCloseable {
         return channel;
     }
 
-    /** Empty if the file does not exist. */
+    /** Returns the FIFO's inode number; empty if the file does not exist. */
     private Optional<Object> inode() throws IOException {
         Path fifo = OwnFiles.placeFor(path);
         if (!Files.exists(fifo, LinkOption.NOFOLLOW_LINKS)) {
@@ -109,7 +108,7 @@ final class NotifyFifo implements AutoCloseable {
         return Optional.of(Files.getAttribute(fifo, "unix:ino", LinkOption.NOFOLLOW_LINKS));
     }
 
-    /** Java has no call that creates a FIFO, so mkfifo(1) does it. */
+    /** Runs mkfifo(1), because Java has no API that creates a FIFO. */
     private void create() throws IOException {
         Path fifo = OwnFiles.placeFor(path);
         Process process = new ProcessBuilder("mkfifo", "-m", "0660", fifo.toString())
@@ -141,7 +140,8 @@ final class NotifyFifo implements AutoCloseable {
     }
 
     private void recordError(IOException failed) {
-        String user = System.getProperty("user.name", "?").replace("?", "USER"); // a user may have no name
+        // Java reports "?" for a user without a name.
+        String user = System.getProperty("user.name", "?").replace("?", "USER");
         String why = failed instanceof AccessDeniedException
                 ? "this user may not open it, as when keepalived has made it: chown " + user + " " + path
                         + ", and for its next start name that user after the path in vrrp_notify_fifo"
@@ -149,7 +149,7 @@ final class NotifyFifo implements AutoCloseable {
         trouble = Optional.of("cannot listen to keepalived at " + path + ": " + why);
     }
 
-    /** Why the FIFO is not being read. */
+    /** Returns why the FIFO cannot be read; empty if it can. */
     Optional<String> trouble() {
         return trouble;
     }
@@ -168,7 +168,7 @@ final class NotifyFifo implements AutoCloseable {
         }
     }
 
-    /** Does not interrupt the threads, because the reader may be storing the role from the last line. */
+    /** Waits for the threads without interrupting them, because the reader may be writing a role to disk. */
     @Override
     public void close() {
         closed.countDown();

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  */
 final class VipRoles {
 
-    /** Bounds the memory use, because anyone who can write to the FIFO can add instances. */
+    /** Limits the memory use, because anyone who can write to the FIFO can report new VRRP instances. */
     private static final int MAX_INSTANCES = 256;
 
     private static final Pattern LINE =
@@ -36,12 +36,11 @@ final class VipRoles {
         return refused;
     }
 
-    /** Restores the roles that were known when this node ran last. */
     void restore(Map<String, VipRole> known) {
         roles = Collections.unmodifiableSortedMap(new TreeMap<>(known));
     }
 
-    /** Returns the role change that a line causes. Sync groups are ignored: keepalived reports their instances too. */
+    /** Returns the role change that a line reports. Sync group lines are ignored, as each instance has its own line. */
     Optional<VipNotice> accept(String line, long now) {
         Matcher words = LINE.matcher(line);
         Optional<Told> reported = words.matches() ? Told.of(words.group(3)) : Optional.empty();

@@ -31,26 +31,25 @@ public final class VipWatch implements AutoCloseable {
     private volatile Optional<NotifyFifo> fifo = Optional.empty();
     private Optional<Path> path = Optional.empty();
 
-    /** Whether the roles were reported by keepalived, not inferred. Changed under the lock of {@link #roles}. */
+    /** True if keepalived reported the roles, false if they were inferred. Written under the lock of {@link #roles}. */
     private volatile boolean isReported;
 
     private volatile Optional<String> missingReports = Optional.empty();
 
-    /** Finds the roles without keepalived's reports. */
+    /** Infers the VRRP roles when keepalived's reports are not available. */
     public interface Inference {
 
-        /** The role of each instance that reports to this FIFO, as far as known; empty if no VRRP daemon runs. */
+        /** Returns the known roles of the VRRP instances that use this FIFO; empty if no VRRP daemon runs. */
         Optional<Map<String, Told>> roles(Path fifo);
     }
 
-    /** @param record the file that stores the roles */
     public VipWatch(LineFile record, Inference inference, Consumer<VipNotice> listener) {
         this.inference = inference;
         this.record = new RoleRecord(record);
         this.listener = listener;
     }
 
-    /** Reads this FIFO from now on. With an empty path it reads none and forgets the roles. */
+    /** Switches to this notify FIFO. If the argument is empty, stops reading and forgets the roles. */
     public synchronized void listen(Optional<Path> wanted) {
         if (wanted.equals(path)) {
             return;
@@ -63,7 +62,7 @@ public final class VipWatch implements AutoCloseable {
         fifo = wanted.map(file -> new NotifyFifo(file, this::onLine, isUnreadable -> infer(file, isUnreadable)));
     }
 
-    /** Reads the roles that a stopped node has stored; none if there is no such file. */
+    /** Reads the VRRP roles that a stopped node has stored. Returns an empty map if the file does not exist. */
     public static Map<String, VipRole> lastKnown(LineFile record) {
         return new RoleRecord(record).read();
     }
@@ -95,7 +94,7 @@ public final class VipWatch implements AutoCloseable {
                 roles.all().keySet().forEach(instance -> inferred.putIfAbsent(instance, Told.STOP));
                 inferred.forEach((instance, role) -> roles.reported(instance, role, System.currentTimeMillis())
                         .ifPresent(listener));
-            } catch (RuntimeException failed) { // such as too many open files
+            } catch (RuntimeException failed) { // for example, too many open files
                 LOG.debug("cannot infer the VRRP roles; the next attempt follows in a second", failed);
             }
         }
@@ -114,7 +113,7 @@ public final class VipWatch implements AutoCloseable {
             }
             change.ifPresent(listener);
         }
-        if (before == 0 && roles.refused() == 1) { // log only the first: many may follow
+        if (before == 0 && roles.refused() == 1) { // log only the first bad line, because many may follow
             LOG.warn(
                     "a line in the VRRP notify FIFO is not from keepalived, or this version does not know it: '{}'",
                     printable(line));
