@@ -19,7 +19,7 @@ final class Ahead {
 
     private Ahead() {}
 
-    /** The command line of one of our programs with a higher priority. */
+    /** Returns the command line that runs a Java class in a new JVM with a raised scheduling priority. */
     static List<String> java(Class<?> program, String... arguments) {
         List<String> words =
                 new ArrayList<>(List.of("setsid", "nice", "-n", "-10", "sh", "-c", AHEAD_OF_OTHER_SESSIONS, "sh"));
@@ -28,7 +28,7 @@ final class Ahead {
         return words;
     }
 
-    /** The command line of one of our programs with normal priority. */
+    /** Returns the command line that runs a Java class in a new JVM with normal priority. */
     static List<String> program(String option, String heap, Class<?> program) {
         return List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

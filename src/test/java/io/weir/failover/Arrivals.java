@@ -35,7 +35,7 @@ final class Arrivals implements AutoCloseable {
 
     private Arrivals() {}
 
-    /** Starts to listen, and returns when the listeners are ready. */
+    /** Starts to monitor the addresses of these hosts, and returns when all monitors are ready. */
     static Arrivals at(Rack rack, Collection<Place> places) {
         Arrivals arrivals = new Arrivals();
         try {
@@ -49,7 +49,7 @@ final class Arrivals implements AutoCloseable {
         }
     }
 
-    /** Adds an address and removes it, to find out whether the listener is ready. */
+    /** Starts an address monitor on a host. Adds and removes a test address to check that the monitor is ready. */
     private void listen(Rack rack, Place place) throws IOException {
         Process monitor = new ProcessBuilder(
                         "nsenter",
@@ -89,7 +89,7 @@ final class Arrivals implements AutoCloseable {
         }
     }
 
-    /** The next arrival; empty if there is none in this time. */
+    /** Waits until a host gets the VIP. Returns empty if that does not happen within the timeout. */
     Optional<Move> next(Duration patience) {
         try {
             return Optional.ofNullable(arrivals.poll(patience.toMillis(), TimeUnit.MILLISECONDS));
@@ -99,7 +99,7 @@ final class Arrivals implements AutoCloseable {
         }
     }
 
-    /** Returns all arrivals that have not been read yet. */
+    /** Returns the VIP moves that {@link #next} has not returned yet. */
     List<Move> all() {
         return List.copyOf(arrivals);
     }

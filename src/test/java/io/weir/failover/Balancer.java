@@ -2,23 +2,23 @@ package io.weir.failover;
 
 import java.util.List;
 
-/** The load balancer on a host of the drill, without keepalived. */
+/** The load balancer on one host of the failover test. keepalived is managed separately. */
 public interface Balancer extends AutoCloseable {
 
     /** Starts or restarts the load balancer, and waits until it forwards. */
     void start();
 
     /**
-     * Waits until it is in sync with its peers.
+     * Waits until this load balancer has synchronized its connections with its peers.
      *
-     * @param alive the number of living hosts, including this one
+     * @param alive the number of running hosts, including this host
      */
     void awaitPeers(int alive);
 
     /** The ids of the load balancer's processes. */
     List<Long> processes();
 
-    /** Lines for keepalived's sync group that run when the VIPs arrive or leave; may be empty. */
+    /** Returns the keepalived sync group lines that run scripts when the VIPs move. The result may be empty. */
     String notifications();
 
     @Override

@@ -1,16 +1,16 @@
 package io.weir.failover;
 
-/** Events that hit the master and make another node take over the VIPs. */
+/** The events that make the VRRP master lose the VIPs to another node. */
 public enum Blow {
-    /** Both cables are cut at the same time. */
+    /** Both network cables of the host are disconnected at the same time. */
     CUT("host dies (cables cut)"),
     /** {@code kill -9} of all processes on the host. */
     KILL("kill -9 of all processes"),
     /** SIGSTOP of all processes on the host. */
     FREEZE("SIGSTOP of all processes"),
-    /** keepalived hands over the VIPs. */
+    /** keepalived is stopped cleanly, and hands the VIPs over to its peer. */
     PLANNED("planned switchover"),
-    /** The host is removed. */
+    /** The host loses power: the test removes its network namespace. */
     POWER_OFF("power off");
 
     private final String words;

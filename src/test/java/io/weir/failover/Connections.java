@@ -115,8 +115,8 @@ public final class Connections {
     }
 
     /**
-     * Opens the connections that were due at the timer wheel's previous tick. They are delayed by one tick because
-     * closed file descriptors become free only after the next select, and after a pause one tick closes thousands.
+     * Opens the connections that were due at the previous timer tick. The delay of one tick avoids running out of file
+     * descriptors: a tick may close thousands of sockets, and Java frees them only at the next select.
      */
     private void open(long last, long now) {
         for (int i = 0; i < AT_ONCE && !vacant.isEmpty(); i++) {
@@ -133,7 +133,7 @@ public final class Connections {
             Talk talk = talk(Kind.YOUNG, now);
             young.add(talk);
             survey.attempted(talk);
-            // Count the lifetime from the scheduled start, so that at most YOUNG connections are open.
+            // The lifetime counts from the scheduled start, so a late start cannot exceed the YOUNG connection limit.
             room.wheel().at(nextYoung + lifetime(), _ -> retire(talk));
         }
     }

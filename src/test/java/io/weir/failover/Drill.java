@@ -15,9 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 
-/**
- * The failover drill: runs a sequence of failure events against load balancers while a client checks its connections.
- */
+/** Runs a failover test ("drill"): causes failures on the load balancers while a client checks its connections. */
 public final class Drill implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -38,6 +36,8 @@ public final class Drill implements AutoCloseable {
     private int burst;
 
     /**
+     * The measured effect of one event.
+     *
      * @param movedMillis the time until another node had the VIP; NaN if the VIP should not move
      * @param lost the number of retransmitted packets
      */
@@ -47,11 +47,12 @@ public final class Drill implements AutoCloseable {
     public record Move(Place to, Instant time) {}
 
     /**
-     * The result of an event that clients should not notice.
+     * The measured effect of an event that clients should not notice.
      *
-     * @param lost how many packets were sent again
+     * @param lost the number of retransmitted packets
      * @param moved the moves of the VIP to other nodes
-     * @param inSyncMillis from the restart of the process until it was in sync with its peers; NaN if it was not stopped
+     * @param inSyncMillis the time from the restart of the load balancer's process until it was in sync with its peers;
+     *     NaN if the process was not restarted
      */
     public record Silence(Outcome outcome, long lost, List<Move> moved, double inSyncMillis) {
 
@@ -59,7 +60,6 @@ public final class Drill implements AutoCloseable {
             return new Silence(outcome, lost, moved, millis);
         }
 
-        /** The number of moves. */
         public int moves() {
             return moved.size();
         }
@@ -70,8 +70,8 @@ public final class Drill implements AutoCloseable {
         this.rack = new Rack(prefix, hosts);
         try {
             this.directory = Files.createTempDirectory(Leftovers.ownName(prefix) + "-drill");
-            // Start the server first. Otherwise the target would be down at first, and each node would restore its
-            // weight in steps at different times.
+            // Start the server before the nodes. Otherwise its health check would fail at first, and the nodes would
+            // then ramp its weight up at different times.
             this.server = DrillServer.start(rack);
             for (Place place : rack.places()) {
                 nodes.put(place, Node.on(rack, place, directory, maker));
@@ -118,9 +118,10 @@ public final class Drill implements AutoCloseable {
     }
 
     /**
-     * Opens connections and waits until everything has settled.
+     * Opens the long-lived connections, starts the short ones, and waits until the traffic is steady.
      *
-     * @param before the number of connections opened in the last second before an event; at least the normal rate
+     * @param each the normal number of new connections per second
+     * @param before the number of new connections in the last second before an event; raised to {@code each} if lower
      */
     public void fill(int connections, int each, int before) {
         client.hold(connections);
@@ -134,7 +135,7 @@ public final class Drill implements AutoCloseable {
         LockSupport.parkNanos(CALM.toNanos());
     }
 
-    /** Starts the last second before an event. New connections are opened at the same rate afterwards. */
+    /** Starts a measurement, after raising the rate of new connections for one second if a burst is configured. */
     private void mark() {
         if (burst > perSecond) {
             client.openEach(burst);
@@ -144,9 +145,9 @@ public final class Drill implements AutoCloseable {
     }
 
     /**
-     * Causes an event on the node that has the VIPs.
+     * Causes a failure on the node that has the VIPs, and measures the effect.
      *
-     * @param watch how long to watch before silent connections are tested
+     * @param watch how long to observe the traffic before sending a request on each idle connection
      */
     public Result strike(Blow blow, Duration watch) {
         Place struck = master;
@@ -202,18 +203,18 @@ public final class Drill implements AutoCloseable {
         return new Result(Double.NaN, Resent.forNeed(rack) - before, outcome);
     }
 
-    /** Measures the effect of the return of the node that failed first. */
+    /** Restores the node that failed first, and measures the effect on the connections. */
     public Result comeBack(Duration watch) {
         LockSupport.parkNanos(CALM.toNanos());
         return watch(watch, this::recover);
     }
 
-    /** Measures while routers start to spread the packets over all nodes, with a different hash in each direction. */
+    /** Switches to ECMP routing over all nodes, with a different hash per direction, and measures the effect. */
     public Result spread(Duration watch) {
         return watch(watch, () -> rack.spread(living().toArray(Place[]::new)));
     }
 
-    /** Measures while routing changes from spreading over all nodes back to the VRRP master. */
+    /** Switches from ECMP routing back to the VRRP master, and measures the effect. */
     public Result gather(Duration watch) {
         return watch(watch, rack::gather);
     }

@@ -29,7 +29,7 @@ public final class DrillServer {
 
     private DrillServer() throws IOException {}
 
-    /** @param arguments the ports to listen on */
+    /** Listens on the ports that are given as arguments. */
     public static void main(String[] arguments) throws IOException {
         DrillServer server = new DrillServer();
         for (String port : arguments) {

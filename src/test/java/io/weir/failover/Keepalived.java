@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * keepalived on one host, with the example configuration and this host's paths. A third host gets the second host's
- * configuration with its own name and a much lower priority, so that the two do not take over at the same time.
+ * Runs keepalived on one host, using the example configuration with this host's paths. A third host reuses the second
+ * host's configuration with its own name and a much lower priority, so that the two backups never take over at the same
+ * time.
  */
 public final class Keepalived implements AutoCloseable {
 
@@ -25,8 +26,10 @@ public final class Keepalived implements AutoCloseable {
     private Optional<BackgroundProcess> daemon = Optional.empty();
 
     /**
-     * @param files a directory for this host's files
-     * @param configuration the text of keepalived.conf, see {@link #example}
+     * Writes keepalived.conf without starting keepalived.
+     *
+     * @param files the directory for this host's files
+     * @param configuration the text of keepalived.conf; see {@link #example}
      */
     public Keepalived(Rack rack, Place place, Path files, String configuration) {
         this.rack = rack;
@@ -40,9 +43,9 @@ public final class Keepalived implements AutoCloseable {
     }
 
     /**
-     * The example configuration of a host. It runs {@code weir-ready} for a pin path.
+     * Returns the example keepalived.conf of a host, set up to run {@code weir-ready} on the given BPF pin path.
      *
-     * @param fifo where keepalived reports the VRRP roles
+     * @param fifo the FIFO to which keepalived writes its VRRP state changes
      */
     public static String example(Place place, Path pins, Path fifo) {
         return read(place)
@@ -51,9 +54,9 @@ public final class Keepalived implements AutoCloseable {
     }
 
     /**
-     * The example configuration of a host without Weir.
+     * Returns the example keepalived.conf without the parts that are specific to Weir.
      *
-     * @param notifications lines for the sync group
+     * @param notifications the lines to add to the sync group
      */
     static String foreign(Place place, String notifications) {
         return read(place)
@@ -135,13 +138,13 @@ public final class Keepalived implements AutoCloseable {
         return daemon.map(BackgroundProcess::said).orElse(List.of());
     }
 
-    /** Sends SIGTERM, on which keepalived notifies its peer. */
+    /** Stops keepalived with SIGTERM, which makes it notify its peer. */
     public void stop() {
         daemon.ifPresent(BackgroundProcess::close);
         daemon = Optional.empty();
     }
 
-    /** keepalived's errors for the configuration. */
+    /** Runs {@code keepalived --config-test} and returns the errors that it prints. */
     public String test() {
         return Run.command(
                 "nsenter",

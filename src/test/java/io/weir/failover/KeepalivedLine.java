@@ -13,7 +13,7 @@ record KeepalivedLine(Instant time, String words) {
 
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("EEE MMM ppd HH:mm:ss yyyy", Locale.ROOT);
 
-    /** Empty if the line has another form. */
+    /** Parses a line of keepalived's log. Returns empty if the line does not start with a timestamp. */
     static Optional<KeepalivedLine> parse(String line) {
         int end = line.indexOf(": ");
         if (end < 0) {

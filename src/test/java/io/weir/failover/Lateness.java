@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Records the scheduling delays of a highest-priority process on each processor. Thread-safe. */
+/** Records how late a process with the highest priority was scheduled, for each CPU. Thread-safe. */
 final class Lateness {
 
     private final List<List<Late>> byProcessor = new ArrayList<>();

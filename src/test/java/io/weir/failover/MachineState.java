@@ -8,17 +8,17 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The kernel's counters for the machine's load.
+ * A snapshot of the kernel's CPU load counters.
  *
- * @param load the text of /proc/loadavg
- * @param ticks the total ticks of all processors
- * @param idle the idle ticks
+ * @param load the one-minute load average from /proc/loadavg
+ * @param ticks the total ticks of all CPUs
+ * @param idle the ticks in which the CPUs were idle
  * @param steal the ticks that the hypervisor gave to other machines
  * @param waited how long the ksoftirqd threads were runnable but did not run, in nanoseconds
  */
 public record MachineState(String load, long ticks, long idle, long steal, long waited) {
 
-    /** @param threads the files of the ksoftirqd threads */
+    /** Reads the current counters. {@code threads} lists the schedstat files of the ksoftirqd threads. */
     static MachineState now(List<Path> threads) {
         try {
             String[] fields =
@@ -39,12 +39,12 @@ public record MachineState(String load, long ticks, long idle, long steal, long 
         }
     }
 
-    /** The percentage of time that the processors were busy until a later state. */
+    /** Returns the percentage of time that the CPUs were busy between this snapshot and a later one. */
     public double busy(MachineState later) {
         return 100 - share(idle, later.idle, later);
     }
 
-    /** The percentage of time that the hypervisor took until a later state. */
+    /** Returns the percentage of CPU steal time between this snapshot and a later one. */
     public double stolen(MachineState later) {
         return share(steal, later.steal, later);
     }

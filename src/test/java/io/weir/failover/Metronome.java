@@ -17,7 +17,7 @@ final class Metronome {
 
     private Metronome() {}
 
-    /** Each line has the time at which it should have woken, in nanoseconds since 1970, and the delay in nanoseconds. */
+    /** Prints a line for each late wakeup: the due time (since 1970) and the delay, both in nanoseconds. */
     public static void main(String[] arguments) {
         long toEpoch = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis()) - System.nanoTime();
         System.out.println("0 0");

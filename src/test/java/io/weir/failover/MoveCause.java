@@ -25,7 +25,7 @@ public enum MoveCause {
         this.signs = List.of(signs);
     }
 
-    /** @param said the log lines of all nodes around the time of the move */
+    /** Finds the cause of a VIP move in the lines that all nodes logged around that time. */
     static MoveCause of(Collection<String> said) {
         for (MoveCause cause : values()) {
             if (said.stream().anyMatch(line -> cause.signs.stream().anyMatch(line::contains))) {

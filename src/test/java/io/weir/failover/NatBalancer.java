@@ -84,7 +84,7 @@ public final class NatBalancer implements Balancer {
     private final Path files;
     private Optional<BackgroundProcess> daemon = Optional.empty();
 
-    /** @param files a directory of this host */
+    /** Writes the nftables and conntrackd configuration of a host into the directory {@code files}. */
     public NatBalancer(Rack rack, Place place, Path files) {
         this.rack = rack;
         this.place = place;
@@ -120,8 +120,8 @@ public final class NatBalancer implements Balancer {
     }
 
     /**
-     * conntrackd does not report when it is in sync. So the backup's number of connections is compared with that of the host that
-     * has the VIPs.
+     * Waits until the backup knows nearly as many connections as the master. The counts are compared because conntrackd
+     * does not report when it is in sync.
      */
     @Override
     public void awaitPeers(int alive) {

@@ -90,7 +90,7 @@ public final class Node implements AutoCloseable {
     /** Sends a signal and returns the time. */
     private Instant signal(String signal, Stream<Long> processes) {
         String pids = processes.map(String::valueOf).collect(Collectors.joining(" "));
-        // One of keepalived's scripts may have ended in the meantime.
+        // Ignore errors from kill, because a keepalived script in the list may have exited already.
         return Timed.now(namespace, "kill -" + signal + " " + pids + " || true");
     }
 

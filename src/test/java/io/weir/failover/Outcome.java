@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What happened to the checking client's connections during a measurement.
+ * Describes what happened to the test client's connections during a measurement.
  *
- * @param held by group: busy, idle, push, and those opened in the last second before the event
- * @param fresh connections that were opened after the start of the measurement
- * @param failures the reasons of broken connections, with their numbers
- * @param pauseMillis the longest pause of the client itself
+ * @param held the results of the connections that were open before the event, by group
+ * @param fresh the results of the connections that were opened during the measurement
+ * @param failures the number of broken connections for each cause
+ * @param pauseMillis the longest time for which the client process itself was stalled
  */
 public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> failures, double pauseMillis) {
 
@@ -19,9 +19,9 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         BUSY,
         IDLE,
         PUSH,
-        /** Opened in the last second before the mark, but not in its last tenth. */
+        /** Connections opened between 1 s and 0.1 s before the measurement started. */
         YOUNG,
-        /** Opened between the last tenth of a second before the mark and the event. */
+        /** Connections opened in the last 0.1 s before the measurement started, or later but before the event. */
         YOUNGEST
     }
 
@@ -35,7 +35,7 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         return held.getOrDefault(group, new Held(0, 0, 0, List.of()));
     }
 
-    /** The number of all held connections. */
+    /** Returns the number of connections that were open before the event. */
     public long total() {
         return held.values().stream().mapToLong(Held::total).sum();
     }
@@ -50,10 +50,12 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
     }
 
     /**
-     * @param total how many were established at the mark
-     * @param broken how many were reset, closed early, or got wrong bytes
-     * @param silent how many got no more data
-     * @param stallMillis the longest stall of each surviving connection, ascending
+     * The results of a group of connections that were open before the event.
+     *
+     * @param total the number of connections in the group
+     * @param broken how many connections were reset, were closed early, or received wrong bytes
+     * @param silent how many connections stopped receiving data
+     * @param stallMillis the longest stall of each surviving connection, in ascending order
      */
     public record Held(long total, long broken, long silent, List<Double> stallMillis) {
 
@@ -65,7 +67,7 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
             return total - broken - silent;
         }
 
-        /** @param share 0 to 1; the result is 0 without connections */
+        /** Returns a quantile (0 to 1) of the stall times in milliseconds, or 0 if no connection survived. */
         public double stall(double share) {
             return stallMillis.isEmpty()
                     ? 0
@@ -74,11 +76,13 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
     }
 
     /**
-     * @param attempts how many connections were tried
-     * @param failed how many were not established
-     * @param broken how many were established, and then reset, closed early, or got wrong bytes
-     * @param refusedMillis from the first to the last connection whose first SYN got no answer
-     * @param slowestMillis the longest time of a successful connection
+     * The results of the connections that were opened during a measurement.
+     *
+     * @param attempts the number of connection attempts
+     * @param failed how many attempts did not establish a connection
+     * @param broken how many established connections were reset, were closed early, or received wrong bytes
+     * @param refusedMillis the time between the first and the last attempt whose first SYN was not answered
+     * @param slowestMillis the time taken by the slowest successful connection
      */
     public record Fresh(long attempts, long failed, long broken, double refusedMillis, double slowestMillis) {}
 

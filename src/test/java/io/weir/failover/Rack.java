@@ -9,9 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The network of the drill: hosts for load balancers between a client and a backend. Each host has eth0 on the client
- * network and eth1 on the backend network, with the addresses of the example configuration for an HA pair. Both
- * networks share a switch in its own namespace, where all cables of a host can be cut at the same time.
+ * The network of the failover test: load balancer hosts between a client and a backend. Each host has eth0 on the
+ * client network and eth1 on the backend network, with the addresses of the example configuration for an HA pair. The
+ * bridges of both networks are in one namespace, so that all links of a host can be cut at once.
  */
 public final class Rack implements AutoCloseable {
 
@@ -67,8 +67,7 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * @param prefix the prefix of the names of all resources
-     * @param hosts the number of load balancers
+     * Creates the network with the given number of load balancer hosts. All resource names start with {@code prefix}.
      */
     public Rack(String prefix, int hosts) {
         this.prefix = prefix;
@@ -178,8 +177,9 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * Adds a router on both networks, as 192.0.2.1 and as the backends' gateway; the client reaches the VIPs through it. The
-     * second backend address moves to a separate host, so that a packet sent to the wrong backend is noticed.
+     * Adds a router between the client and the VIPs. It is 192.0.2.1 on the client network and the gateway on the
+     * backend network. Also moves the second backend address to a separate host, so that a packet sent to the wrong
+     * backend breaks its connection.
      */
     void route() {
         host(ROUTER, 1);

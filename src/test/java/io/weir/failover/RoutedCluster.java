@@ -24,8 +24,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Nodes with the files of {@code weir setup --bgp}, behind a router that runs BIRD and spreads the VIPs over them. The client holds
- * connections to two backends.
+ * A cluster of nodes configured by {@code weir setup --bgp}. A router runs BIRD and spreads the traffic for the VIPs
+ * over the nodes. A client keeps connections open to two backends.
  */
 public final class RoutedCluster implements AutoCloseable {
 
@@ -42,7 +42,7 @@ public final class RoutedCluster implements AutoCloseable {
     private final Map<Place, BackgroundProcess> daemons = new ConcurrentHashMap<>();
     private final Map<Place, BackgroundProcess> birds = new ConcurrentHashMap<>();
 
-    /** @param mode the forwarding mode, as given to {@code weir setup} */
+    /** Sets up the cluster. {@code mode} is the forwarding mode that is passed to {@code weir setup}. */
     public RoutedCluster(String prefix, int hosts, String mode) throws IOException {
         Leftovers.ofTheDead(prefix);
         this.mode = mode;
@@ -145,7 +145,7 @@ public final class RoutedCluster implements AutoCloseable {
                 words(place, arguments).stream().map(word -> "'" + word + "'").collect(Collectors.joining(" ")));
     }
 
-    /** Runs a weir command with the node's file. If it fails, the exception contains its output. */
+    /** Runs a weir command with the node's configuration file. On failure, the exception contains the output. */
     public String weir(Place place, String... arguments) {
         return run(
                 place,

@@ -29,7 +29,7 @@ final class Survey {
     /** A connect time above this means that the first SYN was lost, because TCP retransmits it after one second. */
     private static final long UNANSWERED = SECOND * 9 / 10;
 
-    /** The delay between probing one silent connection and the next. */
+    /** The interval between test requests, each of which is sent on the next idle connection. */
     private static final long PROBE_EVERY = TimeUnit.MICROSECONDS.toNanos(250);
 
     /** The groups whose connections send nothing by themselves. */
@@ -68,7 +68,9 @@ final class Survey {
         };
     }
 
-    /** Adds connections that were established before the event, even if they have broken since. */
+    /**
+     * Adds the connections that were established before the event at the given time, including those that broke later.
+     */
     boolean struck(long at) {
         Map<Boolean, List<Talk>> before = attempts.stream()
                 .collect(Collectors.partitioningBy(talk -> talk.established() != 0 && talk.established() <= at));
@@ -115,7 +117,7 @@ final class Survey {
         return talk.kind() == Kind.IDLE || talk.kind() == Kind.YOUNG ? probed : since;
     }
 
-    /** Ends the measurement. Connections without an answer count as silent. */
+    /** Ends the measurement and returns its results. A connection that got no answer is counted as silent. */
     Outcome tell(long now, int perSecond) {
         Map<Group, Held> held = new EnumMap<>(Group.class);
         Map<String, Long> failures = new HashMap<>();

@@ -10,7 +10,7 @@ import java.nio.channels.SocketChannel;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** One connection of the checking client. Use only on the client's thread. */
+/** One connection of the {@link CheckingClient}. Only the client's thread may use this object. */
 final class Talk {
 
     /** The interval between two requests of a busy connection. */
@@ -21,13 +21,13 @@ final class Talk {
 
     /** What a connection does. */
     enum Kind {
-        /** Sends a request at a fixed interval. */
+        /** The connection sends a request at a fixed interval. */
         BUSY,
-        /** Sends one request at the start, and then nothing until it is tested. */
+        /** The connection sends one request, and then stays idle until it is checked at the end of a measurement. */
         IDLE,
-        /** Only receives data, which the server sends at a fixed interval. */
+        /** The connection only receives data, which the server sends at a fixed interval. */
         PUSH,
-        /** Like an idle one, but opened during events and closed after a while. */
+        /** The connection behaves like {@link #IDLE}, but is short-lived. Such connections are opened continuously. */
         YOUNG
     }
 
@@ -187,7 +187,7 @@ final class Talk {
         return established != 0 && !ended;
     }
 
-    /** Whether the first exchange is over. */
+    /** Whether the connection has received its first answer or has ended. */
     boolean isSettled() {
         return isEstablished() && received > 0 && (asked == 0 || received >= Wire.RESPONSE) || hasEnded();
     }

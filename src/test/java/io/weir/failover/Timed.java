@@ -4,7 +4,7 @@ import io.weir.testing.Run;
 import java.nio.file.Path;
 import java.time.Instant;
 
-/** Runs commands with a high priority, and returns when they started. */
+/** Runs commands with a high priority and reports their start time. */
 final class Timed {
 
     private static final long NANOS = 1_000_000_000L;

@@ -43,9 +43,7 @@ public final class Vigil implements AutoCloseable {
     private final Thread secretary;
 
     /**
-     * Starts, and waits until all observers are ready.
-     *
-     * @param file for all observations
+     * Starts all monitoring processes and waits until they are ready. Their observations are logged to {@code file}.
      */
     public Vigil(Drill drill, Path file) {
         this.drill = drill;
@@ -183,7 +181,7 @@ public final class Vigil implements AutoCloseable {
         return millis(Stream.of(lateness.longest()));
     }
 
-    /** The longest delay on all processors at the same time. */
+    /** Returns the longest time for which all CPUs were stalled at once. */
     public double stoodMillis() {
         return millis(Stream.of(lateness.longestOfAll()));
     }

@@ -40,7 +40,7 @@ public final class WeirBalancer implements Balancer {
     private final Path keyring;
     private Optional<BackgroundProcess> daemon = Optional.empty();
 
-    /** @param files a directory of this host */
+    /** Creates a load balancer that keeps its files in the directory {@code files}. */
     public WeirBalancer(Rack rack, Place place, Path files) {
         this(rack, place, files, UnaryOperator.identity());
     }
@@ -189,12 +189,12 @@ public final class WeirBalancer implements Balancer {
         daemon.ifPresent(BackgroundProcess::close);
     }
 
-    /** @return the exit code */
+    /** Runs {@code weir detach} and returns the exit code. */
     public int detach(String... options) {
         return command("detach", options);
     }
 
-    /** Runs a weir command with the node's file, and returns the exit code. */
+    /** Runs a weir command with the node's configuration file, and returns the exit code. */
     public int command(String subcommand, String... options) {
         List<String> words = new ArrayList<>(List.of("nsenter", "--net=" + rack.path(place.role()), "--"));
         words.addAll(BuiltProgram.words(subcommand, "-c", file.toString()));

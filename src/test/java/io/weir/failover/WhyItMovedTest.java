@@ -33,7 +33,7 @@ class WhyItMovedTest {
     }
 
     @Test
-    void the_effects_of_a_failed_script_are_not_mistaken_for_the_cause() {
+    void a_failed_track_script_is_reported_as_the_cause_rather_than_the_resulting_fault_state() {
         assertThat(MoveCause.of(List.of(
                         "lb-1 keepalived: VRRP_Script(weir_ready) failed (exited with status 1)",
                         "lb-1 keepalived: (clients) Entering FAULT STATE",
@@ -67,7 +67,7 @@ class WhyItMovedTest {
     }
 
     @Test
-    void a_period_as_backup_does_not_count_as_an_advert_gap() {
+    void time_spent_as_vrrp_backup_does_not_count_as_a_gap_between_adverts() {
         AdvertGaps gaps = new AdvertGaps();
 
         gaps.take(advert(0, "eth0", "Out", 251));

@@ -3,7 +3,7 @@ package io.weir.failover;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** The protocol between the drill's client and server. */
+/** The protocol between the client and the server of the failover test. */
 final class Wire {
 
     static final int REQUEST = 64;

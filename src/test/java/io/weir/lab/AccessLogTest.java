@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The access log of the running program, for connections of curl and for datagrams. */
+/** Tests the access log of a running node with curl downloads and UDP datagrams. */
 @LabTest
 class AccessLogTest {
 

@@ -7,7 +7,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Waits until a condition is true. The deadline is far longer than needed. */
+/** Waits until a condition is true. The default timeout is generous, so that slow machines do not fail tests. */
 public final class Await {
 
     static final Duration LONG = Duration.ofSeconds(30);
@@ -16,7 +16,7 @@ public final class Await {
 
     private Await() {}
 
-    /** @param what the condition in words, for the failure message */
+    /** Waits until the condition is true. {@code what} describes the condition in the failure message. */
     public static void until(String what, BooleanSupplier condition) {
         until(what, LONG, condition);
     }

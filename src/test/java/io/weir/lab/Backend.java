@@ -61,7 +61,7 @@ final class Backend implements AutoCloseable {
         return host.lab().closes(backend);
     }
 
-    /** Whether new connections are reset. */
+    /** Sets whether the server resets new connections. */
     void resets(boolean all) {
         resetting = all;
     }
@@ -74,7 +74,7 @@ final class Backend implements AutoCloseable {
                 Thread.ofVirtual().start(() -> answer(connection));
             }
         } catch (IOException closed) {
-            // the test is over
+            // The listening socket was closed, so stop accepting.
         }
     }
 
@@ -113,7 +113,7 @@ final class Backend implements AutoCloseable {
                 datagrams.send(answer, client);
             }
         } catch (IOException closed) {
-            // the test is over
+            // The socket was closed, so stop answering.
         }
     }
 
@@ -126,7 +126,7 @@ final class Backend implements AutoCloseable {
         return address.getHostAddress().replaceFirst("%.*", "");
     }
 
-    /** Waits until no thread uses the socket, because only then is the port free for the next server. */
+    /** Closes the sockets and waits for their threads. The port is free for another server only after that. */
     @Override
     public void close() {
         try {

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Errors that prevent {@code weir run}: one clear line, the right exit code, and no changes left behind. */
+/**
+ * Tests startup errors of {@code weir run}. Each must print one clear line, return the right exit code, and leave the
+ * host unchanged.
+ */
 @LabTest
 class BadInputTest {
 
@@ -43,7 +46,7 @@ class BadInputTest {
     }
 
     @Test
-    void run_without_privileges_names_the_missing_capability() {
+    void weir_run_without_privileges_reports_the_missing_capability() {
         Path config = write(site.desired(Settings.DEFAULT.withPinPath(weir.pins()), 100));
         Program.End end = weir.start(
                         List.of("setpriv", "--inh-caps=-all", "--bounding-set=-all"), "run", "-c", config.toString())
@@ -54,7 +57,7 @@ class BadInputTest {
     }
 
     @Test
-    void run_names_a_missing_interface() {
+    void weir_run_reports_the_name_of_a_missing_interface() {
         Proxy proxy = site.desired(Settings.DEFAULT, 100).proxies().getFirst();
         Listen listen = new Listen(
                 List.of("eth77"),
@@ -69,7 +72,7 @@ class BadInputTest {
 
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "AUTO"})
-    void run_reports_a_foreign_xdp_program_and_does_not_replace_it(XdpMode mode) throws IOException {
+    void weir_run_reports_an_existing_xdp_program_and_does_not_replace_it(XdpMode mode) throws IOException {
         Path program = site.lab().file("other.o");
         Files.write(program, Clang.object("""
                 #include <linux/bpf.h>
@@ -107,7 +110,7 @@ class BadInputTest {
     }
 
     @Test
-    void run_reports_foreign_pins_and_does_not_remove_them() throws IOException {
+    void weir_run_reports_bpf_pins_of_another_program_and_does_not_remove_them() throws IOException {
         Files.createDirectories(weir.pins());
         Path foreign = weir.pins().resolve("somebodys");
         Run.command(
@@ -163,7 +166,7 @@ class BadInputTest {
         return site.lab().write("config.edn", ConfigText.of(desired));
     }
 
-    /** Requires one line that contains these names, and no stack trace. */
+    /** Asserts the exit status, a single error line that contains all {@code names}, and no stack trace. */
     private static void refused(Program.End end, int status, String... names) {
         List<String> complaints =
                 end.errors().stream().filter(line -> line.startsWith("weir: ")).toList();

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The doctor's findings about BFD between two BIRDs. */
+/** Tests what {@code weir doctor} reports about a BFD session between two BIRD daemons. */
 @LabTest
 class BfdTest {
 
@@ -23,7 +23,7 @@ class BfdTest {
     }
 
     @Test
-    void the_doctor_warns_of_an_established_session_until_BFD_is_up() {
+    void weir_doctor_warns_about_a_bgp_session_until_BFD_is_up() {
         lab.link(node, "eth0", router, "eth0");
         node.address("eth0", "192.0.2.1/24");
         router.address("eth0", "192.0.2.2/24");

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Active nodes that announce their VIPs through real BIRDs to a router. */
+/** Tests an active-active cluster whose nodes announce their VIPs to a router by BGP, using BIRD. */
 @LabTest
 class BgpTest {
 
@@ -30,7 +30,7 @@ class BgpTest {
     private static final Duration WATCH = Duration.ofMillis(500);
 
     @Test
-    void bgp_routes_follow_standby_and_health_and_remain_after_the_process_ends() throws Exception {
+    void bgp_announcements_depend_on_standby_and_target_health_but_not_on_the_weir_process() throws Exception {
         try (RoutedCluster cluster = started("dsr", 2, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             assertThat(cluster.weir(ONE, "status"))
@@ -82,7 +82,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void a_joining_node_gets_no_traffic_until_it_has_the_connections_of_a_peer_that_just_died() throws Exception {
+    void a_joining_node_gets_no_traffic_until_it_has_synchronized_the_connections_of_a_dead_peer() throws Exception {
         try (RoutedCluster cluster = started("dsr", 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             drain(cluster, TWO);
@@ -95,8 +95,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void none_of_10000_connections_is_lost_while_nodes_die_join_and_are_upgraded_and_a_target_drains()
-            throws Exception {
+    void no_connection_out_of_10000_is_lost_during_node_failures_joins_upgrades_and_a_drain() throws Exception {
         try (RoutedCluster cluster = started("dsr", 4, ONE, TWO, THREE);
                 CheckingClient client = holding(cluster, 10_000, ONE, TWO, THREE)) {
             // A different table size makes the node copy its flows into new tables, as an upgrade does.
@@ -121,7 +120,8 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void full_NAT_connections_survive_route_changes_unless_the_node_with_their_source_address_dies() throws Exception {
+    void full_NAT_connections_survive_route_changes_while_the_node_that_owns_their_source_address_is_up()
+            throws Exception {
         try (RoutedCluster cluster = started("full-nat", 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             long ofOne = cluster.rack()
@@ -144,7 +144,7 @@ class BgpTest {
             Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
-                    .isCloseTo(CONNECTIONS - ofOne, within(4L)); // the listing also included health checks
+                    .isCloseTo(CONNECTIONS - ofOne, within(4L)); // ofOne may include health checks
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
                     outcome.survivors(), outcome.total(), ofOne);
@@ -153,7 +153,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void a_node_stays_in_service_while_its_peer_lacks_the_target_of_its_connections() throws Exception {
+    void a_node_stays_in_service_if_its_peer_lacks_a_target_that_open_connections_use() throws Exception {
         try (RoutedCluster cluster = started("dsr", 2, ONE);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             client.hold(CONNECTIONS);
@@ -166,7 +166,10 @@ class BgpTest {
         }
     }
 
-    /** Drains a server, so that any packet without a flow record would be sent to the other server and be noticed. */
+    /**
+     * Drains one of the two servers. A packet that has lost its flow record then goes to the other server, which breaks
+     * the connection and fails the test.
+     */
     private static void drain(RoutedCluster cluster, Place at) {
         Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")
                 .forEach(target -> cluster.weir(at, "drain", target, "--timeout", "600"));

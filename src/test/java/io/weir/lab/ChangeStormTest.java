@@ -33,9 +33,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random changes through the Java API under traffic: proxies, targets, weights, drains, forced health, circuits, and whole
- * configurations. Each answer must come from a server that was allowed while the connection was opened, and open connections must
- * keep their server.
+ * Makes random changes through the Java API while clients connect. The changes affect proxies, targets, weights,
+ * drains, forced health states, circuit breakers and whole configurations. Each new connection must reach a server that
+ * was allowed when the connection was opened. Open connections must keep their server.
  */
 @LabTest
 class ChangeStormTest {
@@ -218,8 +218,8 @@ class ChangeStormTest {
     /**
      * An open connection.
      *
-     * @param port the number of the listener's port, from 0
-     * @param then the position in the port's history when the connection was opened
+     * @param port the zero-based index of the listener's port
+     * @param then the number of configuration changes of that port before the connection was opened
      */
     private record Visit(Conversation conversation, int port, int clientPort, int then, String server) {}
 }

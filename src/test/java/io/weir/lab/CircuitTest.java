@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Circuits open when connections to a server fail, without any health check. */
+/** Tests that the circuit breaker takes a server out of use when connections to it fail, without health checks. */
 @LabTest
 class CircuitTest {
 
@@ -51,7 +51,7 @@ class CircuitTest {
 
     @ParameterizedTest
     @EnumSource
-    void the_circuit_of_a_failing_server_opens(Failure failure) throws Exception {
+    void the_circuit_breaker_opens_for_a_failing_server(Failure failure) throws Exception {
         try (ControlSite control = ControlSite.start(2, breaker(600_000), ":syn-timeout-sec 1")) {
             Console console = control.console();
             failure.begin(control.site());
@@ -67,7 +67,7 @@ class CircuitTest {
     }
 
     @Test
-    void the_circuit_closes_after_trial_connections_to_a_recovered_server_succeed() throws Exception {
+    void the_circuit_breaker_closes_after_trial_connections_to_a_recovered_server_succeed() throws Exception {
         try (ControlSite control = ControlSite.start(2, breaker(1000), ":recovery-step-sec 0")) {
             AutoCloseable mending = Failure.RESETS.begin(control.site());
             control.askUntilWeightsAre(100, 0);

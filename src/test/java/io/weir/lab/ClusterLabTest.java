@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Two nodes on one switch with a client and a server. The VIP and the servers' gateway are moved by hand. */
+/** Tests a cluster of two nodes on one switch. The test itself moves the VIP and the server's gateway address. */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterLabTest {
@@ -162,7 +162,7 @@ class ClusterLabTest {
 
     @Test
     @Order(1)
-    void the_nodes_find_each_other_and_are_ready_and_in_sync() {
+    void the_nodes_discover_each_other_and_synchronize() {
         for (int number : List.of(1, 2)) {
             String peer = "/lb-" + (3 - number);
             // A node that is still starting on a busy host may miss a ping, and is suspected until it has answered.
@@ -207,7 +207,7 @@ class ClusterLabTest {
 
     @Test
     @Order(3)
-    void partitioned_nodes_both_serve_and_agree_within_two_exchanges_after_reconnecting() throws Exception {
+    void partitioned_nodes_keep_serving_and_converge_after_they_reconnect() throws Exception {
         String target = SERVER + ":8080";
         node(1).run("nft '" + SILENCE + "'");
         for (int number : List.of(1, 2)) {
@@ -243,8 +243,8 @@ class ClusterLabTest {
     }
 
     /**
-     * Whether the nodes are in sync, and each of two connections is replicated to the node that does not own it.
-     * Answers to endpoint probes can move an idle connection to the node that has the traffic.
+     * Whether the nodes are in sync and hold two replicated connections in total. Either node may own a connection,
+     * because an idle connection moves to the node that receives the answer to a TCP probe.
      */
     private static boolean haveBothConnections() {
         JsonNode first = get(1, "cluster/sync");
@@ -315,7 +315,7 @@ class ClusterLabTest {
         }
     }
 
-    /** At the start of this test, the first node runs again and the second node has the VIP. */
+    /** This test restarts the first node. The second node has the VIP from the previous test. */
     @Test
     @Order(6)
     @Tag("slow")
@@ -346,7 +346,7 @@ class ClusterLabTest {
 
     @Test
     @Order(7)
-    void a_thousand_sni_connections_survive_the_death_of_their_process_and_then_of_their_host() throws Exception {
+    void a_thousand_sni_connections_survive_a_process_crash_followed_by_a_host_failure() throws Exception {
         for (int number : List.of(1, 2)) {
             if (!running.get(number - 1).isAlive()) {
                 node(number).run("ip link set eth0 up");

@@ -32,7 +32,7 @@ abstract sealed class Conversation implements AutoCloseable {
         return tcp(from, new InetSocketAddress(local, 0), to, port, patienceMs);
     }
 
-    /** @param local the local address and port to bind to; zero means any */
+    /** Opens a TCP connection from {@code local}. A wildcard address or port 0 lets the kernel choose. */
     static Conversation tcp(Host from, InetSocketAddress local, String to, int port, int patienceMs)
             throws IOException {
         SocketChannel channel = from.in(SocketChannel::open);
@@ -64,12 +64,12 @@ abstract sealed class Conversation implements AutoCloseable {
         return new Udp(channel);
     }
 
-    /** Sends a new question, and returns the name of the server. */
+    /** Sends a new request, and returns the name of the server that answered. */
     String ask() throws IOException {
         return ask(newQuestion());
     }
 
-    /** @return the name of the server */
+    /** Sends a request, checks that the server saw the client's own address, and returns the server's name. */
     String ask(String question) throws IOException {
         Seen seen = seen(question);
         if (!seen.client().equals(local())) {
@@ -86,9 +86,7 @@ abstract sealed class Conversation implements AutoCloseable {
         }
     }
 
-    /**
-     * Sends a new question, and returns the server's name and the source address that it saw, which may be translated.
-     */
+    /** Sends a new request. Returns the server's name and the source address that the server saw, after any NAT. */
     Seen seen() throws IOException {
         return seen(newQuestion());
     }

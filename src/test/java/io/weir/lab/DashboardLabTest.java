@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
-/** The dashboard of a real node with real traffic, opened on the node's own host. */
+/** Tests the dashboard of a node under real traffic. The browser runs on the node's host. */
 @LabTest
 @BrowserTest
 class DashboardLabTest {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code weir detach} after traffic, while the process runs and after it was stopped or killed. */
+/** Tests {@code weir detach} on a node that has forwarded traffic, with its process running, stopped or killed. */
 @LabTest
 class DetachTest {
 

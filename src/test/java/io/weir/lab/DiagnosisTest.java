@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** One node with a proxy for each way in which a connection can fail. */
+/** Tests how a node diagnoses failed connections. The node has one proxy for each kind of failure. */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class DiagnosisTest {

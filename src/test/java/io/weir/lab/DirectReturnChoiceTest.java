@@ -33,7 +33,7 @@ class DirectReturnChoiceTest {
 
     private final Office office = new Office(XdpMode.NATIVE);
 
-    /** The servers are set up as for LVS. */
+    /** Sets the servers up for direct server return: each has the VIP on lo and does not answer ARP for it. */
     @BeforeEach
     void prepareServers() {
         for (Host server : List.of(office.near, office.neighbour)) {
@@ -49,7 +49,7 @@ class DirectReturnChoiceTest {
     }
 
     @Test
-    void ranges_source_routes_persistence_and_limits_apply_as_in_nat() throws IOException {
+    void listener_and_pool_options_work_in_direct_return_as_they_do_in_nat() throws IOException {
         office.run(PROXIES, ":rate-limits {:per-source {:requests-per-sec 1 :burst 60}}");
 
         assertThat(servers(open(office.client, IN_RANGE, 30))).containsOnly("near", "neighbour");
@@ -62,7 +62,7 @@ class DirectReturnChoiceTest {
     }
 
     @Test
-    void least_connections_and_drains_count_the_connections_that_clients_keep_open() throws IOException {
+    void least_connections_and_drains_count_open_connections_in_direct_return() throws IOException {
         office.run(PROXIES, ":admin-api {:enabled true} :load-balancing {:algorithm :least-connections }");
         List<Conversation> held = open(office.far, IN_RANGE, 20);
         assertThat(servers(open(office.client, IN_RANGE, 15))).containsOnly("near");

@@ -28,7 +28,10 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Direct server return in an {@link Office}: by MAC to the server on the switch, and through a tunnel to the one behind the router. */
+/**
+ * Tests direct server return in the {@link Office} network. One server is on the same switch and is reached by its MAC
+ * address. The other server is behind the router and is reached through a tunnel.
+ */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @ParameterizedClass(name = "{0}")
@@ -178,7 +181,7 @@ class DirectReturnTest {
 
     @Test
     @Order(1)
-    void the_doctor_finds_a_server_that_answers_ARP_for_the_VIP() {
+    void the_doctor_command_detects_a_server_that_answers_ARP_for_the_VIP() {
         assertThat(doctor()).noneMatch(line -> line.contains("answers ARP"));
         office.near.run("sysctl -qw net.ipv4.conf.all.arp_ignore=0");
         try {

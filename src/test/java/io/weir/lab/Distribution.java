@@ -12,7 +12,7 @@ record Distribution(List<Integer> counts, List<Integer> weights) {
         weights = List.copyOf(weights);
     }
 
-    /** @param weights the weights of web1, web2 and so on; no other server may have answered */
+    /** Pairs the answer counts with the weights of web1, web2 and so on. Fails if any other server answered. */
     static Distribution of(Map<String, Integer> answers, Integer... weights) {
         List<Integer> counts = java.util.stream.IntStream.rangeClosed(1, weights.length)
                 .mapToObj(number -> answers.getOrDefault(Site.name(number), 0))

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** New connections follow the weights. Each answer also proves that the server sees the client's own address and port. */
+/** Tests that new connections are distributed by weight, and that servers see the client's address and port. */
 @LabTest
 class DistributionTest {
 

@@ -52,7 +52,7 @@ class DnsTest {
     }
 
     @Test
-    void a_name_follows_dns_changes_and_keeps_its_last_addresses_when_lookups_fail() throws Exception {
+    void a_host_name_follows_dns_changes_and_keeps_its_last_addresses_if_lookups_fail() throws Exception {
         try (Lab lab = new Lab()) {
             Host node = lab.host("node");
             Program server = Dnsmasq.serve(node, RECORDS);
@@ -133,7 +133,7 @@ class DnsTest {
             }
         }
 
-        /** Waits until no thread uses the socket, because only then is the port free for the next server. */
+        /** Closes the socket and waits for its thread. The port is free for another server only after that. */
         @Override
         public void close() {
             socket.close();

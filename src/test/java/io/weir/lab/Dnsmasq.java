@@ -8,7 +8,7 @@ final class Dnsmasq {
 
     private Dnsmasq() {}
 
-    /** @param records one record per line, such as {@code 10.0.0.1 web.site.test} */
+    /** Starts dnsmasq. {@code records} has one hosts file entry per line, such as {@code 10.0.0.1 web.site.test}. */
     static Program serve(Host host, String records) {
         String unique = Long.toString(ThreadLocalRandom.current().nextLong() >>> 1, 36);
         Path file = host.lab().write("records-" + unique, records);

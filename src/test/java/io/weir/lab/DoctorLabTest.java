@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** {@code weir doctor} on the backup of a pair, beside a real node and a real keepalived. */
+/** Tests {@code weir doctor} on the backup host of an HA pair, where Weir and keepalived are running. */
 @LabTest
 class DoctorLabTest {
 
@@ -18,7 +18,7 @@ class DoctorLabTest {
     private static final String OTHER_KEY = "02".repeat(32);
 
     @Test
-    void doctor_changes_nothing_on_a_healthy_node_and_finds_injected_faults() {
+    void weir_doctor_finds_injected_faults_without_changing_the_host() {
         try (Lab lab = new Lab()) {
             Host lb = lab.host("lb");
             Host web = lab.host("web");

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Drains under traffic. */
+/** Tests draining a target while clients are connected. */
 @LabTest
 class DrainTest {
 

@@ -30,7 +30,7 @@ final class Echo {
         return new Echo(sent, megabytes);
     }
 
-    /** Sends, receives and compares. */
+    /** Sends the test data to the echo server at this address, and checks that the same bytes come back. */
     void returnsTo(Host client, String address) {
         String to = address.contains(":") ? "[" + address + "]" : address;
         Program.End end = client.start(

@@ -19,7 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Two nodes without VRRP. Routers spread the packets over both of them (ECMP). */
+/** Tests two nodes without VRRP. Routers spread the packets over both nodes by ECMP. */
 @LabTest
 class EqualPathsTest {
 
@@ -46,8 +46,8 @@ class EqualPathsTest {
                 Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
                 List<String> seen = new ArrayList<>();
                 seen.add(move(client, "to the other one alone", () -> rack.spread(Place.TWO)));
-                // A node gives up a flow only after its peer has seen a packet two seconds newer than its own last one,
-                // so keep sending.
+                // Keep sending. A node hands a flow over only when its peer has seen a packet that is two seconds newer
+                // than the node's own last packet.
                 Await.until("the first node has given them up", () -> {
                     client.mark();
                     allAnswer(client);
@@ -55,7 +55,7 @@ class EqualPathsTest {
                 });
                 seen.add(move(client, "spread over both", () -> rack.spread(Place.ONE, Place.TWO)));
                 seen.add(move(client, "spread anew", () -> rack.spread(Place.TWO, Place.ONE)));
-                // In each direction, the routers' hash sends some packets to the other node.
+                // ECMP hashes each direction separately, so both nodes get packets of flows that their peer owns.
                 Await.until("both nodes have taken over", () -> one.promoted() > 0 && two.promoted() > 0);
                 Proof.say("%d connections: %s", CONNECTIONS, String.join("; ", seen));
             }

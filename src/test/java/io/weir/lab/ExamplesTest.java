@@ -272,7 +272,7 @@ class ExamplesTest {
 
     @Test
     @Order(9)
-    void a_circuit_can_be_opened_manually() {
+    void a_circuit_breaker_can_be_opened_manually() {
         assertThat(CircuitsExample.cut(
                         lb, first(), () -> assertThat(answers(10)).containsOnly("web2")))
                 .hasSize(1);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Faults of the host while a node runs. */
+/** Tests how a running node copes with faults on its host. */
 @LabTest
 class FaultTest {
 

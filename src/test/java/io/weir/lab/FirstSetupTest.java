@@ -8,12 +8,15 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** The package starts a node without proxies. That node is restarted with the first real configuration. */
+/**
+ * Tests the first setup after installation. The package starts a node without proxies, and the operator then restarts
+ * the node with a real configuration.
+ */
 @LabTest
 class FirstSetupTest {
 
     @Test
-    void a_restarted_node_does_not_inherit_the_readiness_of_its_empty_configuration() {
+    void a_node_restarted_with_its_first_real_configuration_is_not_ready_until_it_is_in_sync() {
         try (Lab lab = new Lab()) {
             Switch lan = new Switch(lab);
             Host first = lan.addHost("lb1", 1);

@@ -45,7 +45,7 @@ class FullNatChangeTest {
     }
 
     @Test
-    void connections_keep_their_source_address_after_a_mode_change_a_kill_and_a_table_resize() throws IOException {
+    void connections_keep_their_source_address_across_reconfiguration_and_restarts() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             Backend.start(office.near, "near", Site.SERVER_PORT);
             office.near.route(Office.CLIENT.v4(), Office.BALANCER.v4());
@@ -83,7 +83,7 @@ class FullNatChangeTest {
     }
 
     @Test
-    void if_the_host_uses_all_ports_half_are_reserved_for_full_nat_until_detach() throws IOException {
+    void half_of_the_ports_are_reserved_for_full_nat_if_the_ephemeral_range_covers_all_ports() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             Backend.start(office.near, "near", Site.SERVER_PORT);
             office.balancer.run(
@@ -128,7 +128,7 @@ class FullNatChangeTest {
 
     @Test
     @Tag("slow")
-    void ranges_source_routes_drains_and_limits_apply_as_in_nat() throws IOException {
+    void listener_and_pool_options_work_in_full_nat_as_they_do_in_nat() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             List.of(office.near, office.far, office.container).forEach(host -> Backend.start(host, host.role(), 8085));
             office.run("""

@@ -17,7 +17,10 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A pair in full NAT under a real keepalived, which moves the source addresses with the VIPs. The backend has no gateway. */
+/**
+ * Tests an HA pair in full NAT mode. keepalived moves the NAT source addresses together with the VIPs. The backend has
+ * no default gateway.
+ */
 @LabTest
 class FullNatPairTest {
 
@@ -31,7 +34,7 @@ class FullNatPairTest {
 
     @Test
     @Tag("slow")
-    void plain_connections_survive_the_failure_of_their_host() {
+    void plain_tcp_connections_survive_the_failure_of_their_node() {
         outlive(WeirBalancer::inFullNat, Rack.BACKEND_PORT);
     }
 

@@ -96,7 +96,7 @@ class FullNatTest {
     }
 
     @Test
-    void a_container_sees_its_gateway_and_a_target_on_this_host_sees_the_client() throws IOException {
+    void a_container_target_sees_its_gateway_as_the_source_but_a_local_target_sees_the_client() throws IOException {
         assertSeen(office.client, TO_CONTAINER, "container", Office.CONTAINERS_GATEWAY);
         assertSeen(office.client, TO_THIS_HOST, "lb", Office.CLIENT);
     }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Health checks find servers that die, hang or send invalid answers. */
+/** Tests that health checks detect servers that die, hang or send invalid answers. */
 @LabTest
 class HealthTest {
 
@@ -85,7 +85,7 @@ class HealthTest {
     }
 
     @Test
-    void an_nginx_that_returns_500_hangs_or_is_killed_gets_no_connections_until_it_recovers() throws Exception {
+    void an_unhealthy_nginx_gets_no_connections_until_it_recovers() throws Exception {
         String checks = settings(":type :http :port " + Nginx.PORT + " :path \"/health\"");
         try (ControlSite control =
                 ControlSite.start(2, "", checks.replace(":recovery-step-sec 1", ":recovery-step-sec 0"))) {

@@ -111,14 +111,14 @@ public final class Host {
         return Run.command(words(List.of("sh", "-ec", line)).toArray(String[]::new));
     }
 
-    /** @param addresses IPv4 or IPv6 addresses with prefix length; duplicate address detection is skipped */
+    /** Adds IPv4 or IPv6 addresses with prefix lengths to an interface, without duplicate address detection. */
     void address(String device, String... addresses) {
         for (String address : addresses) {
             run("ip addr add " + address + " dev " + device + (address.contains(":") ? " nodad" : ""));
         }
     }
 
-    /** @param gateways IPv4 or IPv6 addresses */
+    /** Adds a default route through each IPv4 or IPv6 gateway. */
     void defaultRoute(String... gateways) {
         for (String gateway : gateways) {
             route("default", gateway);

@@ -28,9 +28,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The addresses, servers and clients that an HAProxy or nginx file mentions. They are read from the original text, so
- * they include any that the import dropped. The imported configuration adds the health checks and the values of
- * variables.
+ * The addresses, servers and clients that an HAProxy or nginx configuration file mentions. They are read from the
+ * original file, because Weir's importer may drop some of them. Only the health checks and the values of variables come
+ * from the imported configuration.
  */
 final class ImpliedNetwork {
 
@@ -46,7 +46,7 @@ final class ImpliedNetwork {
     final Set<IpAddress> nameServers = new LinkedHashSet<>();
     /** The IPv4 address of each host name. Names under {@code .invalid} have none. */
     final Map<String, IpAddress> hosts = new LinkedHashMap<>();
-    /** The ports of the servers and of their health checks, each with the checks that it must pass. */
+    /** Maps each server port and health check port to the health checks that it must answer. */
     final Map<Place, List<HealthCheck>> sockets = new LinkedHashMap<>();
     /** One client address from each prefix that an access rule names. */
     final Set<IpAddress> clients = new LinkedHashSet<>();
@@ -243,7 +243,7 @@ final class ImpliedNetwork {
                 .flatMap(place -> Stream.concat(Stream.of(place), checkPorts.getOrDefault(place, Set.of()).stream()));
     }
 
-    /** Whether two servers have the same rank in a pool, so that a hash may choose either. */
+    /** Whether two servers are equal members of one pool, so that a hash may choose either server. */
     boolean areInterchangeable(String server, String other) {
         return equals.stream()
                 .anyMatch(pool -> pool.stream().map(this::name).toList().containsAll(List.of(server, other)));
@@ -253,7 +253,7 @@ final class ImpliedNetwork {
         return equals.stream().mapToInt(Set::size).max().orElse(1);
     }
 
-    /** The time after which the slowest check has noticed a refusing server. */
+    /** Returns the time that the slowest health check needs to detect a server that refuses connections. */
     Duration detectionTime() {
         return sockets.values().stream()
                 .flatMap(List::stream)

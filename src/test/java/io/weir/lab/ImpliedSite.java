@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /**
- * An {@link ImpliedNetwork} in three namespaces, from which no link leads anywhere else. The links have addresses that are reserved for
- * benchmarks (RFC 2544, RFC 5180), and all other addresses are routed one by one.
+ * Builds an {@link ImpliedNetwork} in three isolated network namespaces. The links use addresses that are reserved for
+ * benchmarks (RFC 2544, RFC 5180), and every other address gets a host route.
  *
  * <pre>clients ── balancer ── servers</pre>
  */
@@ -31,7 +31,7 @@ final class ImpliedSite implements AutoCloseable {
 
     static final List<IpAddress> BALANCER = List.of(IpAddress.parse("198.18.0.1"), IpAddress.parse("2001:2::1"));
     static final List<IpAddress> CLIENT = List.of(IpAddress.parse("198.18.0.2"), IpAddress.parse("2001:2::2"));
-    /** Enough addresses for a hash to reach every server. */
+    /** Client addresses. There are so many that a source address hash reaches every server. */
     static final List<IpAddress> CROWD = IntStream.range(100, 196)
             .mapToObj(last -> IpAddress.parse("198.18.0." + last))
             .toList();
@@ -82,7 +82,7 @@ final class ImpliedSite implements AutoCloseable {
         serveNames();
     }
 
-    /** @param own the host's number on the link, 1 or 2; the host's default routes lead to the other end */
+    /** Configures one end of a link. {@code own} is its host number, 1 or 2. The other end is its default gateway. */
     private void configure(Host host, String device, String v4, String v6, int own, Stream<IpAddress> further) {
         batch(
                 host,
@@ -129,7 +129,7 @@ final class ImpliedSite implements AutoCloseable {
         return address.isLoopback() || BALANCER.contains(address) || network.ownAddresses.contains(address);
     }
 
-    /** Starts a program on the balancer that knows only the names of this network. */
+    /** Starts a program on the balancer host, with a private /etc/hosts and /etc/resolv.conf for the test network. */
     private Program start(List<String> program) {
         String names = "mount --bind %s /etc/hosts; mount --bind %s /etc/resolv.conf; exec \"$@\""
                 .formatted(lab.file("hosts"), lab.file("resolv.conf"));
@@ -145,7 +145,7 @@ final class ImpliedSite implements AutoCloseable {
         return start(OriginalProgram.words(lab, file, dialect));
     }
 
-    /** @param configuration takes additional settings and returns the text of the configuration file */
+    /** Starts Weir. {@code configuration} receives additional settings and returns the configuration file's text. */
     Program startWeir(Function<Map<String, String>, String> configuration) {
         Weir weir = new Weir(balancer, "weir");
         weir.write(configuration.apply(Map.of("pin-path", "\"" + weir.pins() + "\"", "xdp-mode", ":tc")));

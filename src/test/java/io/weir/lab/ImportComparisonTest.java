@@ -42,7 +42,8 @@ class ImportComparisonTest {
             """;
 
     @Test
-    void a_server_removed_from_the_import_is_the_only_unexpected_difference(@TempDir Path directory) throws Exception {
+    void the_comparison_detects_a_server_that_is_missing_from_the_imported_configuration(@TempDir Path directory)
+            throws Exception {
         Result result = new ImportComparison(Files.writeString(directory.resolve("haproxy.cfg"), FILE))
                 .run(text -> text.replace("{:name \"c\" :ip \"10.0.0.3\" :port 80}", ""));
 

@@ -28,13 +28,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A file's own program and Weir with the imported file give the same answers. Each file says in its first lines what its clients get
- * from twelve connections, while all servers live and after the server {@code a} has died:
+ * Tests that Weir, with an imported HAProxy or nginx configuration, behaves like the original program. The first lines
+ * of each test file give the expected servers for twelve connections, first with all servers up and then after the
+ * server {@code a} has died:
  *
  * <pre>ask PORT [udp] [direct] [from LAST-BYTE] [name SERVER-NAME] => a:8 b:4 => b:12</pre>
  *
- * Without numbers only the servers count; {@code one} is any single server. {@code @client} says that the server saw the client's
- * address, and {@code +v1} that it got a PROXY header.
+ * If the counts are omitted, only the set of servers is compared. {@code one} stands for any single server. The suffix
+ * {@code @client} means that the server saw the client's address, and {@code +v1} that it received a PROXY header.
  */
 @LabTest
 @Tag("slow")

@@ -74,7 +74,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(2)
-    void the_vrrp_role_is_inferred_until_the_FIFO_can_be_read() {
+    void the_vrrp_role_is_inferred_until_keepaliveds_notify_FIFO_can_be_read() {
         node.await(line -> line.contains("outage role_unknown: ") && line.contains("chown"));
         assertThat(get("8081/api/v1/status")).contains("{\"instance\":\"clients\",\"role\":\"master\",");
         lb.run("chown " + USER + " " + run.resolve("vrrp"));
@@ -97,7 +97,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(4)
-    void a_lost_VIP_disabled_forwarding_and_a_failed_reload_are_all_reported() throws IOException {
+    void a_missing_VIP_and_other_local_problems_are_reported() throws IOException {
         Await.until(
                 "it has seen the VIP as the master",
                 () -> get("8081/api/v1/status")
@@ -131,7 +131,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(5)
-    void an_unused_address_on_the_link_is_detected_by_probing() {
+    void an_unused_address_on_the_local_network_is_detected_by_probing() {
         IpAddress nobodys = IpAddress.parse("10.80.1.99");
         Set<IpAddress> asked = Set.of(nobodys, IpAddress.parse("10.80.1.2"), IpAddress.parse("203.0.113.1"));
         Await.until(
@@ -140,7 +140,7 @@ class KeepalivedLabTest {
                         .equals(Set.of(nobodys)));
     }
 
-    /** The datagram is larger than the route allows, so the data path leaves it to the kernel. */
+    /** Checks forwarding and local delivery. The datagram exceeds the route's MTU, so the kernel must forward it. */
     private static void assertServes() throws IOException {
         lb.run("ip route replace 10.80.1.2/32 dev back1 mtu 1300");
         site.client().run("sysctl -qw net.ipv4.ip_no_pmtu_disc=1");

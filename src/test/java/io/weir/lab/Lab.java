@@ -55,7 +55,7 @@ public final class Lab implements AutoCloseable {
         return Link.make(host, device, other, otherDevice);
     }
 
-    /** A pin path of this lab. */
+    /** Returns a directory for BPF pins that belongs to this lab. */
     public Path pins(String of) {
         return BPF.resolve(name).resolve(of);
     }
@@ -99,7 +99,7 @@ public final class Lab implements AutoCloseable {
         try {
             guest.close();
         } catch (Exception failed) {
-            System.err.println("lab: " + failed); // the other resources must be closed, too
+            System.err.println("lab: " + failed); // continue, so that the remaining resources are closed
         }
     }
 }

@@ -32,7 +32,7 @@ class LabFixtureTest {
     }
 
     @Test
-    void a_lab_leaves_nothing_behind() {
+    void closing_a_lab_removes_all_its_resources() {
         String namespace;
         java.nio.file.Path file;
         Program program;

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Targets with only a link-local address, for clients on another network. */
+/** Tests targets that have only a link-local address, with clients on another network. */
 @LabTest
 class LinkLocalTargetTest {
 
@@ -25,7 +25,7 @@ class LinkLocalTargetTest {
 
     @ParameterizedTest
     @EnumSource(names = {"AUTO", "NATIVE"})
-    void a_target_behind_another_interface_is_reached_by_its_zone(XdpMode mode) throws Exception {
+    void a_link_local_target_on_another_interface_is_reachable_by_its_zone(XdpMode mode) throws Exception {
         try (Site site = Site.twoArm(1, mode == XdpMode.NATIVE ? Frames.WHOLE : Frames.OFFLOADED)) {
             // A neighbour on the clients' link has the same address, so only the zone identifies the target.
             site.client().address("eth0", ADDRESS + "/64");
@@ -34,7 +34,7 @@ class LinkLocalTargetTest {
     }
 
     @Test
-    void a_target_on_the_clients_interface_is_reached_in_all_modes() throws Exception {
+    void a_link_local_target_on_the_client_interface_is_reachable_in_all_modes() throws Exception {
         for (XdpMode mode : List.of(XdpMode.NATIVE, XdpMode.GENERIC, XdpMode.TC)) {
             try (Site site = Site.oneArm(1, mode == XdpMode.NATIVE ? Frames.WHOLE : Frames.OFFLOADED)) {
                 serves(site, "front", mode);

@@ -145,7 +145,7 @@ class ListenerTest {
             assertThat(answers).as("client %s", local).hasSize(1);
             servers.addAll(answers.keySet());
         }
-        // The chance that none of the 40 clients reaches one of the three servers is one in three million.
+        // The probability that some server gets none of the 40 clients is one in three million.
         assertThat(servers).containsExactlyInAnyOrder("web1", "web2", "web3");
         Proof.say(
                 "session persistence: %d clients, 8 connections each, one server a client, %s in all",

@@ -128,7 +128,7 @@ class LocalClientsTest {
 
     @Test
     @Order(1)
-    void a_listener_with_a_vip_or_without_local_clients_ignores_the_loopback_address() {
+    void a_listener_ignores_loopback_clients_if_it_has_a_vip_or_local_clients_is_off() {
         for (int port : List.of(85, 87)) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, LOOPBACK.v4(), port))
                     .isInstanceOf(ConnectException.class);

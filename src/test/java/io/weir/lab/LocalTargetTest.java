@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Targets on the load balancer itself. */
+/** Tests targets that run on the load balancer's own host. */
 @LabTest
 class LocalTargetTest {
 

@@ -25,7 +25,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
-/** A server on one TCP and UDP port. It answers a {@link Question} with its name and what it saw of the client, and passes checks. */
+/**
+ * A mock server that listens on one port for TCP and UDP. It answers a {@link Question} with its own name and the
+ * client address that it saw. It also answers health checks.
+ */
 final class MockServer implements AutoCloseable {
 
     /**
@@ -56,7 +59,7 @@ final class MockServer implements AutoCloseable {
     /** One step of a check's dialogue. */
     private record Reply(boolean followsRequest, String text) {}
 
-    /** @param header the version and client of its PROXY header; empty without one */
+    /** A received request. {@code header} has the version and client of its PROXY header, or is empty. */
     private record Request(String header, String text) {}
 
     private final String name;
@@ -209,8 +212,8 @@ final class MockServer implements AutoCloseable {
     }
 
     /**
-     * A text that matches the expected payload. For a regular expression, guesses the first alternative without its
-     * operators.
+     * Returns a reply that matches the payload that a health check expects. For a regular expression, the reply is a
+     * guess: the first alternative with all operators removed.
      */
     private static String example(Payload expected) {
         String text = new String(expected.bytes(), ISO_8859_1);

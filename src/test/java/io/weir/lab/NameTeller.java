@@ -16,7 +16,7 @@ final class NameTeller {
 
     private NameTeller() {}
 
-    /** @param arguments the file of the last known addresses, then the names */
+    /** The first argument is the file that stores the last known addresses. The others are the names to resolve. */
     public static void main(String[] arguments) throws InterruptedException {
         NameWatch.Sink sink = new NameWatch.Sink() {
             @Override

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Targets with host names, with dnsmasq as the only DNS server of the host. */
+/** Tests targets that are configured by host name. dnsmasq is the host's only DNS server. */
 @LabTest
 class NamedTargetTest {
 

@@ -67,7 +67,7 @@ final class Nginx {
         return new Asset(name, (long) megabytes << 20, checksum.getValue());
     }
 
-    /** @return the master process, which serves no requests itself */
+    /** Starts nginx and returns its master process. Requests are served by the worker processes. */
     static Program serve(Host host) {
         Lab lab = host.lab();
         String name = host.role();

@@ -17,8 +17,8 @@ import java.util.TreeMap;
 
 /**
  * Makes random changes through the Java API, as an operator would. Before each change, it records in a {@link
- * StormLedger} which servers may answer on the port afterwards. It always leaves one usable target, so that every
- * unanswered client is a real failure.
+ * StormLedger} which servers are allowed after the change. It always leaves one usable target, so a client that gets no
+ * answer always indicates a bug.
  */
 final class Operator {
 
@@ -45,7 +45,7 @@ final class Operator {
     private final Service[] services;
     private final Map<Action, Integer> done = new EnumMap<>(Action.class);
 
-    /** @param services the number of consecutive listener ports; each leads to some of the servers */
+    /** Creates an operator for {@code services} consecutive listener ports. Each port uses some of the servers. */
     Operator(
             Site site,
             LoadBalancer balancer,
@@ -65,9 +65,10 @@ final class Operator {
     }
 
     /**
-     * The present state of a port's proxy. Sets of servers have one bit for each server.
+     * The current state of the proxy on one port. {@code drained}, {@code down} and {@code cut} are bit masks with one
+     * bit per server.
      *
-     * @param weights all 0 if the port has no proxy
+     * @param weights the weight of each server; all are 0 if the port has no proxy
      */
     private record Service(int[] weights, int drained, int down, int cut) {
 
@@ -85,7 +86,7 @@ final class Operator {
             return (left & ~cut) != 0 ? left & ~cut : left;
         }
 
-        /** Changes the targets. The state of a removed target is forgotten. */
+        /** Returns a copy with other weights. A removed target loses its drain, health and circuit breaker state. */
         Service with(int[] others) {
             int stay = new Service(others, 0, 0, 0).members() & members();
             return new Service(others, drained & stay, down & stay, cut & stay);
@@ -154,7 +155,7 @@ final class Operator {
         return true;
     }
 
-    /** Applies an action to a target or reverts it, unless no target would be left. */
+    /** Applies an action to a random target, or undoes it. Does nothing if no usable target would remain. */
     private boolean toggle(int port, Action action) {
         Service service = services[port];
         List<Integer> members = new ArrayList<>();
@@ -227,7 +228,7 @@ final class Operator {
         return next;
     }
 
-    /** Random servers with weights whose sum is 100. */
+    /** Chooses a random subset of the servers, and gives them random weights that add up to 100. */
     private int[] weights() {
         int[] weights = new int[servers];
         int chosen = 1 + random.nextInt((1 << servers) - 1);

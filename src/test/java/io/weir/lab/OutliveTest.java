@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Downloads and new connections while the node is restarted, killed, replaced and reconfigured. */
+/** Tests downloads and new connections while the node is restarted, killed, replaced and reconfigured. */
 @LabTest
 class OutliveTest {
 
@@ -43,7 +43,7 @@ class OutliveTest {
     }
 
     @Test
-    void downloads_of_1_GB_survive_weight_changes_removed_targets_reloads_restarts_and_kill_9() throws Exception {
+    void large_downloads_survive_reconfiguration_and_restarts_of_the_node() throws Exception {
         Nginx.Asset asset = Nginx.asset(site.lab(), "big", MEGABYTES);
         List<Download> downloads = List.of(download(Site.VIP_V4, asset.name()), download(Site.VIP_V6, asset.name()));
         go(downloads, STEP);
@@ -98,7 +98,7 @@ class OutliveTest {
         node = weir.run(desired);
     }
 
-    /** New connections follow the weights. The downloads use another service on the same servers. */
+    /** Returns a configuration with these weights. It has separate proxies for short connections and for downloads. */
     private Desired desired(int... weights) {
         Desired small = site.desired(Settings.DEFAULT, weights);
         List<Proxy> proxies = new ArrayList<>(small.proxies());

@@ -129,7 +129,7 @@ class OutsidersTest {
     }
 
     @Test
-    void a_neighbour_reaches_other_ports_of_a_target_only_without_protect_targets() throws Exception {
+    void a_neighbour_cannot_reach_other_ports_of_a_target_if_protect_targets_is_set() throws Exception {
         Backend.start(site.serverHost(1), "past", OTHER_PORT);
         String target = site.serverV4(1).address().toString();
         Program open = run("");

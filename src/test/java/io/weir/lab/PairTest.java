@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Two nodes with the example configuration files. A real keepalived moves the VIPs, and every byte of the connections is checked.
+ * Tests an HA pair that runs the example configuration files. keepalived moves the VIPs while a client checks every
+ * byte of its connections.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -79,7 +80,7 @@ class PairTest {
 
     @Test
     @Order(3)
-    void the_VIPs_of_both_sides_move_when_keepalived_is_killed() {
+    void the_VIPs_on_the_client_and_server_networks_move_when_keepalived_is_killed() {
         drill.client().hold(CONNECTIONS);
         Result result = drill.strike(Blow.KILL, WATCH);
         assertAllLive(result.outcome());
@@ -127,7 +128,7 @@ class PairTest {
 
     @Test
     @Order(6)
-    void standby_hands_the_VIPs_over_and_is_refused_on_the_last_node_in_service() {
+    void standby_moves_the_VIPs_to_the_peer_unless_no_other_node_is_in_service() {
         WeirBalancer one = (WeirBalancer) drill.node(Place.ONE).balancer();
         WeirBalancer two = (WeirBalancer) drill.node(Place.TWO).balancer();
         Await.until(

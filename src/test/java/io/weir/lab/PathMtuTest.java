@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Bulk data both ways past a hop that carries 1,280 bytes, which neither end knows of:
+ * Tests bulk data in both directions across a link with an MTU of 1,280 bytes, which both ends must discover.
  *
  * <pre>
  *   client ── r1 ── r2 ── lb ── r3 ── r4 ── server
@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  *               CLIENT_CABLE   SERVER_CABLE
  * </pre>
  *
- * A sender of too large packets gets an ICMP error that quotes the addresses on the other side of the load balancer.
+ * An ICMP error from beyond the load balancer quotes translated addresses, so Weir must translate the error back.
  */
 @LabTest
 @ParameterizedClass(name = "{0}")

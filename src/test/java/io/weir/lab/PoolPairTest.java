@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Two nodes in full NAT on one switch. A client simulates a failover by switching to the second node's address. */
+/** Tests two nodes in full NAT mode. The client simulates a failover by switching to the second node's address. */
 @LabTest
 class PoolPairTest {
 
@@ -29,7 +29,7 @@ class PoolPairTest {
     }
 
     @Test
-    void persistence_entries_failover_to_a_backup_and_resets_apply_on_both_nodes() throws IOException {
+    void pool_state_such_as_persistence_and_backup_use_is_shared_by_both_nodes() throws IOException {
         Host client = lan.addHost("client", 10);
         List<Host> servers = List.of(lan.addHost("web1", 21), lan.addHost("web2", 22));
         servers.forEach(

@@ -27,7 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * One node with a proxy for each pool option. Each proxy uses its own port, both on the VIP and on the three servers.
+ * Tests the load balancing options, with one proxy for each option. Each proxy uses its own port, both on the VIP and
+ * on the three servers.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -141,7 +142,7 @@ class PoolTest {
 
     @Test
     @Order(9)
-    void without_failback_a_backup_keeps_serving_and_clients_of_the_failed_server_are_reset() throws IOException {
+    void without_failback_a_backup_server_keeps_serving_after_the_primary_recovers() throws IOException {
         assertThat(reason("db", 2)).isEqualTo("backup, standing by");
         try (SocketChannel waiting =
                 site.client().in(() -> SocketChannel.open(new InetSocketAddress(Site.VIP_V4, 8006)))) {
@@ -170,7 +171,7 @@ class PoolTest {
 
     @Test
     @Order(6)
-    void a_persistent_client_keeps_its_server_across_ports_a_drain_and_a_restart_until_cleared() {
+    void a_persistence_entry_keeps_a_client_on_its_server_until_the_entry_is_cleared() {
         List.of(8007, 8020, 8029).forEach(port -> serve(port, 1, 2));
         assertThat(ask(8007)).isEqualTo("web1");
         console.post("drains", "{\"proxy\":\"control\",\"target\":\"10.80.1.2\"}");
@@ -194,7 +195,7 @@ class PoolTest {
 
     @Test
     @Order(5)
-    void full_targets_get_no_new_connection_until_one_ends() throws IOException {
+    void full_targets_get_no_new_connections_while_they_are_at_their_connection_limit() throws IOException {
         serve(8009, 1, 2);
         List<Conversation> held = List.of(open(8009), open(8009), open(8009));
         assertThat(held.stream().map(PoolTest::server)).containsExactlyInAnyOrder("web1", "web1", "web2");
@@ -239,7 +240,7 @@ class PoolTest {
 
     @Test
     @Order(7)
-    void a_listener_without_an_address_uses_all_host_addresses_and_a_server_can_be_drained_by_ip() {
+    void a_listener_without_an_address_serves_all_host_addresses_and_supports_drain_by_ip() {
         serve(8011, 1, 3);
         assertThat(Crowd.ask(40, () -> Conversation.tcp(site.client(), "192.0.2.1", 8011)))
                 .containsOnlyKeys("web1", "web3");
@@ -256,8 +257,7 @@ class PoolTest {
 
     @Test
     @Order(2)
-    void a_proxy_added_by_the_admin_api_can_have_two_vips_and_reset_clients_but_cannot_use_files_or_commands()
-            throws IOException {
+    void a_proxy_added_by_the_admin_api_works_but_may_not_refer_to_files_or_commands() throws IOException {
         serve(8012, 1, 2);
         String proxy = """
     {"name": "added", "listen": {"addresses": ["192.0.2.80", "2001:db8::80"], "port": 8012}, "on-unhealthy": "reset",

@@ -36,13 +36,13 @@ class PortReuseTest {
     private static final int ADDRESSES = 4;
 
     @Test
-    void no_client_waits_for_a_retransmission_although_each_port_is_used_three_times() throws Exception {
+    void no_syn_is_retransmitted_when_each_source_port_is_used_three_times() throws Exception {
         churn(3 * 16_384, "1024 49151");
     }
 
     @Test
     @Tag("slow")
-    void no_client_waits_for_a_retransmission_in_three_minutes_at_10000_connections_per_second() throws Exception {
+    void no_syn_is_retransmitted_in_three_minutes_at_10000_connections_per_second() throws Exception {
         assertThat(churn(180 * EACH_SECOND, "32768 60999")).isGreaterThan(0.99 * EACH_SECOND);
     }
 
@@ -109,7 +109,7 @@ class PortReuseTest {
                     listener.accept().close();
                 }
             } catch (IOException closed) {
-                // the test is over
+                // The listening socket was closed, so stop accepting.
             }
         });
     }

@@ -236,7 +236,7 @@ class ProxyProtocolTest {
     /** The server uses SYN cookies, and accepts nothing until its queue has overflowed and headers were dropped. */
     @Test
     @Order(6)
-    void a_burst_against_a_small_backlog_waits_and_succeeds() throws Exception {
+    void a_burst_of_connections_succeeds_even_if_the_server_backlog_overflows() throws Exception {
         long overflows = SniSite.counted(office.near, "TcpExtListenOverflows");
         office.near.run("sysctl -qw net.ipv4.tcp_syncookies=2");
         List<Visit> burst = new ArrayList<>();

@@ -31,11 +31,12 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 
 /**
- * Asks a listener which {@link MockServer}s serve its clients. An answer is the server's name, {@link #NONE} or {@link #ITSELF}. A name
- * is followed by {@code @client} if the server saw the client's address, and by {@code +v1} or {@code +v2} if it got a PROXY header.
+ * A test request that finds out which {@link MockServer}s are behind a listener. Each answer is a server's name, {@link
+ * #NONE} or {@link #ITSELF}. The name is followed by {@code @client} if the server saw the client's address, and by
+ * {@code +v1} or {@code +v2} if the server received a PROXY header.
  *
- * @param clients the source addresses, which are used in turn
- * @param serverName the name in a TLS hello; without one, the request is HTTP
+ * @param clients the source addresses, which are used in round robin order
+ * @param serverName the SNI name to send in a TLS ClientHello; if empty, an HTTP request is sent
  */
 record Question(List<IpAddress> clients, IpAddress address, int port, Protocol protocol, Optional<String> serverName) {
 
@@ -43,7 +44,7 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
     static final String MARK = "who-serves";
 
     static final String NONE = "none";
-    /** The balancer sent an HTTP response of its own. */
+    /** The answer that is recorded if the load balancer generated the HTTP response itself. */
     static final String ITSELF = "itself";
 
     static final String SAW_CLIENT = "@client";
@@ -84,7 +85,9 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
         });
     }
 
-    /** The socket is bound by the calling thread, which is in the host's namespace. */
+    /**
+     * Returns a task that sends the request. The socket is created now, while this thread is in the host's namespace.
+     */
     private Callable<String> tcp(InetAddress client, byte[] request, List<Closeable> open) throws IOException {
         Socket socket = new Socket();
         open.add(socket);
@@ -157,7 +160,8 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
     }
 
     /**
-     * Without a new session ID, a balancer with session ID persistence would treat all these connections as one client.
+     * Returns a copy of a ClientHello with a random session ID. With a constant ID, a load balancer that uses session
+     * ID persistence would send all test connections to one server.
      */
     private static byte[] withNewSessionId(byte[] hello) {
         byte[] id = new byte[hello[SESSION_ID_LENGTH_OFFSET]];

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Chooses the questions for every port on which the original program or Weir listens. */
+/** Chooses the test requests for every port on which Weir or the original program (HAProxy or nginx) listens. */
 final class Questions {
 
     /** Longer lists of clients or names are sampled down to this many evenly spaced entries. */
@@ -28,7 +28,7 @@ final class Questions {
 
     private Questions() {}
 
-    /** @param sockets the lines of {@code ss} for the original program */
+    /** Returns the test requests. {@code sockets} is the {@code ss} output for HAProxy's or nginx's listeners. */
     static List<Question> of(List<String> sockets, Desired imported, ImpliedNetwork network) {
         Map<Port, Set<IpAddress>> ports =
                 new TreeMap<>(Comparator.comparing(Port::number).thenComparing(Port::protocol));

@@ -16,7 +16,7 @@ class RateLimitTest {
     private static final int COMING = 40;
 
     @Test
-    void a_rate_limit_drops_and_counts_excess_connections_and_spares_established_ones() throws Exception {
+    void a_rate_limit_drops_excess_new_connections_without_affecting_established_ones() throws Exception {
         try (ControlSite control = ControlSite.start(1, "", "");
                 Conversation established = control.open()) {
             assertThat(established.ask()).isEqualTo("web1");
@@ -41,7 +41,7 @@ class RateLimitTest {
     }
 
     @Test
-    void a_reload_sets_and_removes_a_rate_limit_and_an_invalid_limit_changes_nothing() throws Exception {
+    void a_rate_limit_can_be_set_and_removed_by_a_valid_reload() throws Exception {
         try (ControlSite control = ControlSite.start(1, "", "")) {
             String limit = ":rate-limits {:per-source {:requests-per-sec 1 :burst %d}}";
             long begun = System.nanoTime();

@@ -141,7 +141,7 @@ class RealServersTest {
     }
 
     @Test
-    void a_client_of_an_unreachable_primary_is_reset_and_continues_on_the_promoted_replica() {
+    void a_database_client_is_reset_on_failover_and_reconnects_to_the_promoted_replica() {
         Postgres.primary(host);
         Postgres replica = Postgres.replica(site.serverHost(2), "10.80.1.2");
         Weir weir = new Weir(site.balancer(), "weir");

@@ -8,7 +8,7 @@ import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
 import org.junit.jupiter.api.Test;
 
-/** A NIC stops accepting redirected frames, which is visible only through a tracepoint. */
+/** Tests a NIC that starts to reject XDP-redirected frames. The kernel reports this only through a tracepoint. */
 @LabTest
 class RefusedFramesTest {
 

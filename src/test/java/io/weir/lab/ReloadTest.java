@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Changes of a running node's configuration file under traffic. */
+/** Tests reloading a node's configuration file under traffic. */
 @LabTest
 class ReloadTest {
 
@@ -41,7 +41,7 @@ class ReloadTest {
         site.close();
     }
 
-    /** Two proxies with these weights: one for servers that answer with their names, one for nginx. */
+    /** Returns a configuration with these weights, for the servers that answer with their names and for nginx. */
     private Desired desired(int... weights) {
         Desired names = site.desired(Settings.DEFAULT, weights);
         List<Proxy> proxies = new ArrayList<>(names.proxies());

@@ -10,13 +10,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The connections of an interface that loses its last listener. */
+/** Tests what happens to open connections when the last listener on their interface is removed. */
 @LabTest
 class RemovedListenerTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"removed", "moved"})
-    void connections_continue_through_a_restart_and_then_the_interface_is_detached(String change) throws Exception {
+    void an_interface_without_listeners_stays_attached_across_a_restart_until_its_connections_end(String change)
+            throws Exception {
         try (ControlSite control = ControlSite.with(1)) {
             Weir weir = control.weir();
             String before = control.config(control.targets(100), "", "");
@@ -48,7 +49,7 @@ class RemovedListenerTest {
     }
 
     @Test
-    void connections_of_a_moved_proxy_continue_when_the_last_listener_is_removed_after_a_restart() throws Exception {
+    void a_connection_survives_when_its_proxy_moves_and_its_interface_loses_the_last_listener() throws Exception {
         try (ControlSite control = ControlSite.with(1)) {
             Weir weir = control.weir();
             String web = control.config(control.targets(100), "", "");
@@ -71,7 +72,7 @@ class RemovedListenerTest {
     }
 
     @Test
-    void a_drain_waits_for_a_connection_to_the_previous_port_of_the_proxy() throws Exception {
+    void a_drain_waits_for_connections_that_were_opened_before_the_listener_port_changed() throws Exception {
         try (ControlSite control = ControlSite.with(1)) {
             String before = control.config(control.targets(100), "", "");
             control.weir().begin(before).await(line -> line.contains(" ready: "));

@@ -9,7 +9,10 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Idle connections are ended in each mode. The client is behind a masquerade, and the servers drop what conntrack finds invalid. */
+/**
+ * Tests that Weir resets both ends of an idle connection in each forwarding mode. The client is behind NAT, and the
+ * servers drop packets that conntrack considers invalid.
+ */
 @LabTest
 class ResetBothEndsTest {
 

@@ -16,7 +16,7 @@ class RestartTest {
             ":health-check-enabled true :health-check-defaults {:interval-ms 60000 :timeout-ms 2000}";
 
     @Test
-    void an_unavailable_target_gets_no_connection_after_a_start_a_crash_or_a_new_data_path() {
+    void an_unavailable_target_stays_unused_after_any_kind_of_restart() {
         try (ControlSite control = ControlSite.with(4)) {
             Console console = control.console();
             String config = control.config(control.targets(25, 25, 25, 25), ":when-no-target :reject", CHECKS);

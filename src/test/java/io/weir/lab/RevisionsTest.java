@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Two nodes with revisions in full NAT on one switch. Clients connect to each node at its own address. */
+/** Tests configuration revisions with two nodes in full NAT mode. Clients connect to each node's own address. */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RevisionsTest {
@@ -92,7 +92,7 @@ class RevisionsTest {
 
     @Test
     @Order(3)
-    void an_invitation_delivers_the_keys_only_once() throws IOException {
+    void an_invitation_to_join_the_cluster_delivers_the_keys_only_once() throws IOException {
         String token = api(1, "cluster/invite", "{}").replaceAll(".*--token (\\w+).*", "$1");
         String[] join = {
             "setup",
@@ -117,7 +117,7 @@ class RevisionsTest {
 
     @Test
     @Order(4)
-    void the_master_gets_a_new_VIP_and_the_backup_loses_it() {
+    void the_master_adds_a_newly_configured_VIP_and_the_backup_removes_it() {
         assertThat(apply(
                         PROXIES.replace("21:80", "22:80")
                                 .replace(
@@ -149,8 +149,8 @@ class RevisionsTest {
 
         assertThat(api(2, "revisions/rollback", "{}")).contains("was already rolled back");
         assertThat(weir(2, "rollback", "1")).contains("revision 7 is active on 1 node");
-        // Revisions replace the proxies in the node's file. So if only that file mentions a missing access list, the
-        // node must still start.
+        // A stored revision overrides the proxies in the node's configuration file. The node must therefore start even
+        // if those unused proxies refer to a missing access list.
         String withMissingList = PROXIES.replace(":mode", ":deny {:file \"" + lab.file("missing.txt") + "\"} :mode");
         begin(1, withMissingList, true).await(line -> line.contains("revision 7 by "));
         assertThat(servers()).containsOnly("web1");
@@ -272,7 +272,7 @@ class RevisionsTest {
 
     @Test
     @Order(11)
-    void check_examines_the_stored_revision_and_warns_of_an_edit_that_needs_a_restart() throws IOException {
+    void check_command_validates_the_stored_revision_and_warns_if_an_edit_needs_a_restart() throws IOException {
         Path file = lab.file("lb2.edn");
         String running = Files.readString(file);
         Files.writeString(file, running.replace(":max-connections 2000", ":max-connections 3000"));
@@ -293,7 +293,7 @@ class RevisionsTest {
 
     @Test
     @Order(12)
-    void a_node_without_revisions_is_reported_if_its_configuration_differs_or_has_unsaved_changes() {
+    void a_node_that_uses_no_revisions_is_reported_if_its_configuration_differs_or_is_unsaved() {
         NODES[1].stop();
         begin(1, PROXIES, false).await(line -> line.contains(" ready: "));
         api(1, "proxies", "{\"name\": \"mail\", \"listen\": {\"port\": 25}, \"default-target\": \"192.0.2.21:25\"}");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The metrics of a node under traffic, as Prometheus reads them. */
+/** Tests the Prometheus metrics of a node under traffic. */
 @LabTest
 class ScrapeTest {
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * A pair whose nodes are also its only servers, in every mode.
+ * Tests an HA pair whose two nodes also run the backend servers, in every forwarding mode.
  *
  * <pre>
  *   client ── router ──┬──────┬──────┬──  one switch
@@ -65,7 +65,7 @@ class ServersOnNodesTest {
     }
 
     @Test
-    void the_backup_takes_no_connection_over_and_all_connections_survive_each_move_of_the_vips() throws Exception {
+    void connections_to_servers_on_the_nodes_stay_with_the_master_and_survive_vip_moves() throws Exception {
         buildNetwork();
         Node first = node(1);
         Node second = node(2);
@@ -78,12 +78,12 @@ class ServersOnNodesTest {
 
         connect(client, FULL_NAT);
         connect(second.host(), FULL_NAT);
-        connect(first.host(), first.at(), FULL_NAT); // bind, or the master would use the VIP as its source
+        connect(first.host(), first.at(), FULL_NAT); // unbound, this client would use the VIP as its source
         connect(neighbour, HAIRPIN);
         connect(client, NAT);
         connect(client, DIRECT);
         Await.until("the backup has all connections as shadows", () -> {
-            askAll("at first"); // direct return confirms a UDP flow only after a second, so keep asking
+            askAll("at first"); // keep sending: DSR confirms a UDP flow only after a second
             return shadows(second) == open.size() || connections(second) > 0;
         });
         askAll("with shadows");

@@ -18,14 +18,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A node that shares its host with other nodes, other namespaces, and operators who rename its interfaces. */
+/** Tests a node on a host with other nodes and network namespaces, and with interfaces that get renamed. */
 @LabTest
 class SharedHostTest {
 
     private static final String OTHER_VIP = "198.51.100.80";
 
     @Test
-    void two_nodes_on_one_host_serve_their_own_clients_and_one_survives_the_detach_of_the_other() throws Exception {
+    void two_nodes_on_one_host_serve_and_detach_independently() throws Exception {
         try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
             Host other = site.lab().host("other");
             site.lab().link(site.balancer(), "side", other, "eth0");
@@ -75,7 +75,7 @@ class SharedHostTest {
     }
 
     @Test
-    void the_pins_of_a_node_in_another_network_namespace_are_not_touched() throws Exception {
+    void the_bpf_pins_of_a_node_in_another_network_namespace_are_not_touched() throws Exception {
         try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
             Weir weir = new Weir(site.balancer(), "weir");
             Desired desired = site.desired(Settings.DEFAULT, 100);

@@ -33,9 +33,9 @@ final class Site implements AutoCloseable {
 
     /** The offloads on the cables of a site. */
     enum Frames {
-        /** Segments of up to 64 KB with incomplete checksums, the default of veth. */
+        /** The veth default: segments can be up to 64 KB long, and their checksums are incomplete. */
         OFFLOADED,
-        /** Complete frames, as on a real wire. */
+        /** Offloads are disabled, so frames are complete, as on a physical link. */
         WHOLE
     }
 
@@ -166,7 +166,7 @@ final class Site implements AutoCloseable {
         balancer.run("ip link del front");
     }
 
-    /** Adds the cable again, without addresses. */
+    /** Recreates the link between the client and the load balancer, without addresses. */
     void plugFront() {
         cable(lab, balancer, "front", client, frames);
     }
@@ -189,7 +189,7 @@ final class Site implements AutoCloseable {
         return balancer;
     }
 
-    /** @param number the server's number, starting at 1 */
+    /** Returns the host of a server. Servers are numbered from 1. */
     Host serverHost(int number) {
         return serverHosts.get(number - 1);
     }

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** A node on a host with 256 MiB of memory, where a configuration can exhaust the heap. */
+/** Tests a node on a host with 256 MiB of memory, where a large configuration can exhaust the Java heap. */
 @LabTest
 class SmallHostTest {
 

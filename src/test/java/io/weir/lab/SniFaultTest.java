@@ -41,7 +41,7 @@ class SniFaultTest {
 
     @Test
     @Order(7)
-    void a_silent_client_is_connected_to_the_default_target() throws Exception {
+    void a_silent_client_is_connected_to_the_default_target_after_the_hello_timeout() throws Exception {
         try (Visit v4 = sni.open(Site.VIP_V4);
                 Visit v6 = sni.open(Site.VIP_V6)) {
             for (Visit visit : List.of(v4, v6)) {
@@ -173,7 +173,7 @@ class SniFaultTest {
 
     @Test
     @Order(9)
-    void a_restart_with_another_table_size_keeps_connections_and_detach_leaves_nothing() throws Exception {
+    void a_restart_with_a_different_table_size_keeps_sni_connections_open() throws Exception {
         try (Visit established = sni.open(Site.VIP_V6)) {
             established.greet(HELLO);
             Program node = sni.run(":max-connections 150000");

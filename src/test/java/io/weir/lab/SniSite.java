@@ -11,8 +11,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * A site whose VIPs have SNI routes on port 443. The names of {@link TlsServers} lead to those servers, and names below
- * .test lead to {@link Tenant}s. The target of closed.test does not listen.
+ * A test network whose VIPs have SNI routes on port 443. Each of the {@link TlsServers} has a route for its name. Names
+ * that end in .test are routed to {@link Tenant} echo servers, except closed.test, whose target port is closed.
  */
 final class SniSite implements AutoCloseable {
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** SNI routes between real clients and servers. */
+/** Tests SNI routing with real clients and servers. */
 @LabTest
 @ParameterizedClass(name = "{0}")
 @EnumSource(names = {"TC", "NATIVE", "GENERIC"})
@@ -127,7 +127,7 @@ class SniTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void this_host_can_be_the_target_or_the_client(String vip) throws Exception {
+    void the_load_balancer_host_can_be_the_target_or_the_client_of_an_sni_connection(String vip) throws Exception {
         for (int padding : List.of(0, 3000)) {
             assertThat(sni.reached(vip, hello("local.test", padding))).isEqualTo("local");
             if (mode != XdpMode.NATIVE) { // lo does not support native XDP
@@ -139,7 +139,7 @@ class SniTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void a_target_that_refuses_resets_the_client(String vip) throws Exception {
+    void a_target_that_refuses_the_connection_causes_a_reset_of_the_client(String vip) throws Exception {
         long resets = counted(sni.server, "TcpOutRsts");
         try (Visit visit = sni.open(vip)) {
             assertThatThrownBy(() -> visit.greet(hello("closed.test", 3000))).hasMessageContaining("reset");

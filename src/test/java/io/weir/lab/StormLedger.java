@@ -22,19 +22,19 @@ final class StormLedger {
         history.get(port).add(servers);
     }
 
-    /** The present position in the port's history. */
+    /** Returns the index of the port's latest configuration change. */
     synchronized int now(int port) {
         return history.get(port).size() - 1;
     }
 
-    /** All servers that were allowed at any time since the given position in the history. */
+    /** Returns the mask of all servers that the port has allowed since the change with the index {@code then}. */
     synchronized int allowedSince(int port, int then) {
         List<Integer> all = history.get(port);
         // The previous change may have been recorded but not applied when the connection was opened.
         return all.subList(Math.max(0, then - 1), all.size()).stream().reduce(0, (a, b) -> a | b);
     }
 
-    /** Whether the port has had a proxy continuously since the given position in the history. */
+    /** Whether the port has had a proxy at all times since the change with the index {@code then}. */
     synchronized boolean alwaysOpenSince(int port, int then) {
         List<Integer> all = history.get(port);
         return all.subList(Math.max(0, then - 1), all.size()).stream().allMatch(servers -> servers != 0);

@@ -27,7 +27,7 @@ final class Switch {
         return connect(host, at.v4() + "/24", at.v6() + "/64");
     }
 
-    /** @param addresses the host's addresses, with their prefix lengths */
+    /** Connects a host to the switch and gives it these addresses, which include prefix lengths. */
     Link connect(Host host, String... addresses) {
         String port = "p-" + host.role();
         Link link = lab.link(bridge, port, host, "eth0");

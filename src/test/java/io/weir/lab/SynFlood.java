@@ -22,12 +22,14 @@ final class SynFlood {
     private SynFlood() {}
 
     /**
+     * The result of a flood.
+     *
      * @param syns the number of SYNs sent
      * @param way a description of the packet generator
      */
     record Sent(long syns, String way) {}
 
-    /** @param withAcks whether an ACK follows each SYN, as if the handshake were complete */
+    /** Sends the flood. With {@code withAcks}, each SYN is followed by an ACK to imitate a complete handshake. */
     static Sent run(Host from, Host to, String device, String vip, int port, Duration duration, boolean withAcks) {
         byte[] program = program(from, to, device, vip, port, withAcks);
         return from.beside(() -> {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A SYN flood at the generator's full rate on a VIP that clients use. */
+/** Tests that clients can use a VIP while it receives a SYN flood at the packet generator's full rate. */
 @LabTest
 class SynFloodTest {
 
@@ -53,7 +53,7 @@ class SynFloodTest {
 
     @Test
     @Tag("slow")
-    void forged_handshakes_in_direct_return_evict_no_connection_of_either_mode() throws Exception {
+    void forged_handshakes_in_direct_return_do_not_evict_established_connections() throws Exception {
         try (Site site = Site.twoArm(2, Frames.WHOLE)) {
             Host flooder = flooder(site);
             // the balancer is also the servers' router
@@ -71,7 +71,7 @@ class SynFloodTest {
                 servers.add(conversation.seen());
             }
             assertThat(weir.reload(weir.text(directAndNat(site, 1, 99))).status())
-                    .isZero(); // from now on, only its flow record keeps a connection on its target
+                    .isZero(); // with the new weights, a connection that loses its flow record changes its target
 
             SynFlood.Sent sent = SynFlood.run(flooder, site.balancer(), "flood", Site.VIP_V4, Site.PORT, FLOOD, true);
 

@@ -27,7 +27,7 @@ final class Tenant {
                     Thread.ofVirtual().start(() -> serve(connection, name));
                 }
             } catch (IOException closed) {
-                // the test is over
+                // The listening socket was closed, so stop accepting.
             }
         });
     }

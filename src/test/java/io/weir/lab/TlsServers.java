@@ -44,7 +44,7 @@ final class TlsServers {
 
     private TlsServers() {}
 
-    /** @return the file with the key and the certificate, which clients also use */
+    /** Starts the servers. Returns the PEM file with their key and certificate, which the clients use too. */
     static Path start(Host host) {
         Lab lab = host.lab();
         Path pem = lab.file("tls.pem");

@@ -6,12 +6,12 @@ import io.weir.testing.LabTest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** {@code weir top} in a terminal, which script(1) provides. */
+/** Tests {@code weir top} in a pseudo-terminal that script(1) provides. */
 @LabTest
 class TopTest {
 
     @Test
-    void top_responds_to_keys_and_restores_the_terminal() {
+    void weir_top_responds_to_keys_and_restores_the_terminal() {
         try (ControlSite control = ControlSite.start(1, "", "")) {
             String top = String.join(" ", control.weir().words("top", "--interval", "0.2"));
             String session = "stty rows 9 cols 60; echo; echo before $(stty -g); " + top

@@ -107,7 +107,7 @@ class TraceTest {
 
     @Test
     @Order(2)
-    void a_trace_is_exclusive_and_rate_limited_and_ends_when_its_reader_dies() {
+    void a_trace_is_rate_limited_and_blocks_other_traces_until_its_reader_dies() {
         Program first = trace("--client", STRANGER);
         Path kept = site.lab().write("kept.pcapng", "earlier frames");
         Program.End second =

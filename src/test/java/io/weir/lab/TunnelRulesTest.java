@@ -52,7 +52,7 @@ class TunnelRulesTest {
     }
 
     @Test
-    void only_the_nodes_can_send_to_a_tunnel_and_a_second_run_replaces_the_rules() {
+    void the_generated_backend_rules_accept_tunnel_packets_only_from_the_nodes() {
         install("a.4");
         install("b-6");
         for (String tunnel : List.of(

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** keepalived's script {@code weir-vips}. */
+/** Tests the script {@code weir-vips}, which keepalived runs to announce VIPs to the neighbours. */
 @LabTest
 class VipAnnouncementTest {
 

@@ -23,7 +23,7 @@ final class Weir {
     private final Path pins;
     private final Path config;
 
-    /** @param name a name that is unique in the lab */
+    /** Creates a node whose BPF pin path and configuration file are derived from {@code name}, which must be unique. */
     Weir(Host host, String name) {
         this.host = host;
         this.pins = host.lab().pins(name);
@@ -34,14 +34,14 @@ final class Weir {
         return pins;
     }
 
-    /** Starts {@code weir run} with this configuration and this object's pin path, and waits until it forwards. */
+    /** Starts {@code weir run} with this configuration, and waits until the node forwards packets. */
     Program run(Desired desired) {
         Program program = begin(desired);
         program.await(line -> line.contains(" ready: "));
         return program;
     }
 
-    /** Starts {@code weir run}, which may fail. */
+    /** Starts {@code weir run} and returns immediately, without checking that the start succeeds. */
     Program begin(Desired desired) {
         return begin(text(desired));
     }
@@ -51,7 +51,7 @@ final class Weir {
         host.lab().write(config.getFileName().toString(), text);
     }
 
-    /** The text of a configuration file with this object's pin path. */
+    /** Formats a configuration as the text of a file, using this node's BPF pin path. */
     String text(Desired desired) {
         return ConfigText.of(new Desired(desired.proxies(), desired.settings().withPinPath(pins)));
     }
@@ -67,7 +67,7 @@ final class Weir {
         return start(List.of(), "run", "-c", config.toString());
     }
 
-    /** Runs a command for this object's pin path, and returns its output. */
+    /** Runs a weir command against this node, and returns its output. */
     List<String> ask(String command, String... options) {
         List<String> words = new ArrayList<>(List.of(command, "--pin-path", pins.toString()));
         words.addAll(List.of(options));
@@ -108,7 +108,7 @@ final class Weir {
         return ask("detach");
     }
 
-    /** @param before a command that wraps the program, such as {@code setpriv …} */
+    /** Starts weir with these arguments. {@code before} is a wrapper command such as {@code setpriv}, or empty. */
     Program start(List<String> before, String... arguments) {
         List<String> words = new ArrayList<>(before);
         words.addAll(words(arguments));

@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** A host on which the program nft is not installed. */
+/** Tests a node on a host where the nft command is not installed. */
 @LabTest
 class WithoutNftTest {
 
     @Test
-    void exposed_backends_are_reported_unless_a_firewall_chain_drops_packets() {
+    void directly_reachable_backends_are_reported_unless_a_firewall_chain_drops_packets() {
         try (Lab lab = new Lab()) {
             Host lb = lab.host("lb");
             lab.link(lb, "eth0", lab.host("client"), "eth0");

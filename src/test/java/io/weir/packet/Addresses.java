@@ -15,7 +15,7 @@ final class Addresses {
         return family == Family.V4 ? Abi.FAMILY_V4 : Abi.FAMILY_V6;
     }
 
-    /** Writes an address to a field of four words, or of one. */
+    /** Writes an address to a struct field. IPv4 uses the field's first 32-bit word, and IPv6 uses all four. */
     static void put(Field field, MemorySegment struct, IpAddress address) {
         if (address.family() == Family.V4) {
             field.set(struct, 0, address.low());

@@ -31,7 +31,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_adopted_udp_flow_moves_off_an_unavailable_target_even_if_its_last_check_time_is_unknown(Family family) {
+    void an_adopted_udp_flow_leaves_an_unavailable_target_even_if_its_timestamp_is_unset(Family family) {
         run(family, story -> {
             // simulates an unset timestamp: jiffies wrap, so 0 can appear to be in the future for weeks
             long meaningless = story.path().tables().now() + 100L * Setup.HZ;
@@ -51,7 +51,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void adoption_skips_a_locally_ended_flow_but_accepts_a_later_flow_from_the_same_port(Family family) {
+    void adoption_skips_an_ended_flow_but_accepts_a_later_flow_from_the_same_port(Family family) {
         run(family, story -> {
             story.handshake();
             story.path().tables().end(story.key(CLIENT, VIP, TCP));
@@ -83,7 +83,7 @@ class AdoptionTest extends SurroundedTest {
     }
 
     @Test
-    void the_later_of_two_spliced_connections_on_one_port_is_kept() {
+    void the_later_of_two_sni_connections_from_one_client_port_is_kept() {
         run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(1, Setup.HZ / 4)))
                     .isEqualTo(FlowCommandAbi.ORDER_DONE);
@@ -94,7 +94,7 @@ class AdoptionTest extends SurroundedTest {
     }
 
     @Test
-    void a_spliced_connection_is_not_confused_with_an_ended_one_that_began_at_the_same_time() {
+    void a_spliced_connection_is_distinguished_from_an_ended_one_with_the_same_start_time() {
         run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);

@@ -13,15 +13,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * Clients keep sending while their targets answer. Each side has its own thread, and both work on the same connection
- * at once.
+ * Races client data against the target's answers on SNI connections. One thread sends for the clients and another for
+ * the targets, and both work on the same connection at the same time.
  */
 final class BindingRace {
 
     private static final int CONNECTIONS = 200;
     private static final int FIRST_PORT = 20_000;
 
-    /** Client data races first with the SYN-ACK, then with the ACK of the replayed bytes. */
+    /**
+     * In the first round, client data races with the SYN-ACK. In the second, it races with the ACK of the ClientHello.
+     */
     private static final int ROUNDS = 2;
 
     private static final int SEGMENTS = 4;

@@ -21,7 +21,7 @@ import io.weir.packet.Hellos.Outcome;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Rows about connecting to the target after the hello was read: answers, losses, refusals and limits. */
+/** Test cases for connecting to the target after the TLS ClientHello was read: answers, losses, refusals and limits. */
 final class BindingRows {
 
     private BindingRows() {}

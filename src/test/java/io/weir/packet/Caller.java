@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A test connection to a listener with SNI routes. Builds its packets as each end sees them, and runs its common steps.
- * A row overrides fields as needed. Stream offsets count from the first data byte.
+ * A test connection to a listener with SNI routes. This class builds the packets as each end sees them, and runs the
+ * steps that many test cases share. A test case may override the fields. Stream offsets count from the first data byte.
  */
 final class Caller {
 
@@ -54,7 +54,7 @@ final class Caller {
         return next;
     }
 
-    /** A later connection from the same port. */
+    /** Returns a later connection from the same client port, with new initial sequence numbers. */
     Caller successor() {
         Caller next = new Caller(story);
         next.port = port;
@@ -99,7 +99,7 @@ final class Caller {
         return bytes(from, to).withIdentification(0);
     }
 
-    /** The client's whole stream as generated segments of the given size. */
+    /** Returns the segments of the given size in which the data path resends the buffered client data to the target. */
     List<Packet> replay(int size) {
         return IntStream.iterate(0, at -> at == 0 || at < stream.length, at -> at + size)
                 .mapToObj(at -> fed(at, Math.min(stream.length, at + size)))
@@ -192,7 +192,7 @@ final class Caller {
         step.answered(SYN_ANSWERED, cookieSynAck().frame());
     }
 
-    /** Completes the client's handshake with the data path. */
+    /** Completes the client's handshake, which the data path answers itself with a SYN cookie. */
     void opens() {
         getsCookie();
         story.client(bytes(0, 0)).dropped(HELLO_TAKEN);
@@ -222,8 +222,8 @@ final class Caller {
     }
 
     /**
-     * Completes the handshake and sends the hello in two segments. The data path acknowledges the first one, and the
-     * target answers.
+     * Completes the handshake and sends the ClientHello in two segments. Expects the data path to acknowledge the first
+     * segment, and to resend the whole ClientHello after the target's SYN-ACK.
      */
     void isReplayed(int first) {
         opens();
@@ -236,21 +236,21 @@ final class Caller {
         return step.counting(target, Count.HANDSHAKES).confirming(target);
     }
 
-    /** Expects that a packet is consumed and triggers the replay of these segments, which then reach the target. */
+    /** Expects the data path to consume the step's packet and to send these buffered segments to the target. */
     void replays(Step step, List<Packet> segments) {
         step.feeding(segments).dropped(HELLO_TAKEN);
         segments.forEach(this::asks);
     }
 
     /**
-     * The target accepts a connection for which the data path has acknowledged no data, and both ends exchange data.
+     * Sends the target's SYN-ACK, then data both ways. Use it if the data path has not acknowledged any client data.
      */
     void isAnswered() {
         replays(confirmed(story.target(synAck())), replay(offeredMss));
         talks();
     }
 
-    /** The target acknowledges the whole replay, and both ends exchange data. */
+    /** Makes the target acknowledge all resent client data, and then exchanges data in both directions. */
     void isSettled() {
         Packet ack = ofTarget(ACK, 0, stream.length, 0);
         receives(confirmed(story.target(ack)), ack);
@@ -299,8 +299,8 @@ final class Caller {
     }
 
     /**
-     * Checks that the timer fires for this connection after the given seconds and no sooner. Returns the step of the
-     * segment that the timer generates.
+     * Checks that the ClientHello timer fires for this connection after the given time and no sooner. The timer injects
+     * a segment, whose result is returned.
      */
     Step isWokenAfter(double seconds) {
         Packet wakeup = fed(stream.length, stream.length);

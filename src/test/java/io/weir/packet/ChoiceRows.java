@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Rows about the choice of a target for a new flow. */
+/** Test cases for choosing the target of a new flow. */
 final class ChoiceRows {
 
     private ChoiceRows() {}

@@ -10,8 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 
 /**
- * Rows about clock skew. The clocks of two CPUs can differ by one tick, so an entry that another CPU has just written
- * can be in the future. Its age must not wrap around to 49 days.
+ * Test cases for clock skew. The clocks of two CPUs can differ by one tick, so a timestamp that another CPU has just
+ * written can be in the future. The entry's age must not wrap around to 49 days.
  */
 final class ClockRows {
 

@@ -45,7 +45,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ClosedElsewhereTest extends SurroundedTest {
 
     @Test
-    void each_fin_each_rst_and_each_recovery_from_a_forged_rst_is_reported_once() {
+    void each_change_of_tcp_state_by_a_fin_or_rst_is_reported_once() {
         runReplicating(Family.V4, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
@@ -60,7 +60,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void a_claimed_flow_has_the_state_that_its_dead_owner_reported() {
+    void a_connection_adopted_from_a_dead_peer_keeps_its_last_reported_tcp_state() {
         record Case(int flags, State state) {}
         for (Case reported : List.of(
                 new Case(CLIENT_FIN, State.ESTABLISHED),
@@ -98,7 +98,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void an_inherited_idle_flow_is_probed_three_times_and_again_after_a_fin() {
+    void an_inherited_idle_flow_gets_three_tcp_probes_and_is_probed_again_after_a_fin() {
         runReplicating(Family.V4, story -> {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             report(story, peerFlow(story), 0);
@@ -112,7 +112,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_is_taken_over_and_probed_if_its_replica_arrives_after_its_last_packet(Family family) {
+    void a_flow_is_taken_over_and_probed_if_it_is_replicated_after_its_last_packet_arrived(Family family) {
         for (int last : new int[] {RST, FIN | ACK}) {
             runReplicating(family, story -> {
                 story.path()
@@ -130,7 +130,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void an_answer_from_the_target_stops_the_probes_and_a_closed_flow_is_not_probed() {
+    void an_idle_flow_is_no_longer_probed_once_its_target_answers_or_it_closes() {
         runReplicating(Family.V4, story -> {
             report(story, peerFlow(story), 0);
             report(story, PeerFlows.flow(story.family(), OTHER_CLIENT, VIP, TARGET, TCP), RESET);
@@ -142,7 +142,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void idle_local_flows_are_also_probed_if_requested() {
+    void idle_local_flows_get_tcp_probes_on_request() {
         runReplicating(Family.V4, story -> {
             story.handshake();
             assertThat(probesAfterSilence(story)).isZero();

@@ -17,7 +17,7 @@ import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;
 import java.util.List;
 
-/** Rows about the ends of TCP flows: FIN, RST, and new connections with the same addresses. */
+/** Test cases for closing TCP flows by FIN or RST, and for new connections that reuse their addresses and ports. */
 final class ClosingRows {
 
     /** Bits of enum flow_flag. */

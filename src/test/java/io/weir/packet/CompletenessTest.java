@@ -11,13 +11,16 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Each reason needs a row for each family and hook, or an entry here that says why it cannot occur there. */
+/**
+ * Checks that the packet tests cover every {@link Reason} counter in each address family and at each BPF hook.
+ * Exceptions are listed here with an explanation.
+ */
 class CompletenessTest {
 
     private static final String ONLY_WHERE_PACKETS_COME_IN =
             "the kernel has routed what leaves, and only replies are translated there";
 
-    /** Reasons that no packet of a row can cause. */
+    /** The reason codes that no single-packet test can trigger, each with an explanation. */
     private static final Map<Reason, String> NOWHERE = Map.of(
             Reason.REWRITE_FAILED,
             "every place that is written was found in the packet before",
@@ -80,7 +83,7 @@ class CompletenessTest {
             Map.entry(Reason.NO_TARGET_OF_FAMILY, ONLY_WHERE_PACKETS_COME_IN)));
 
     @Test
-    void every_reason_has_a_test_row_for_each_hook_and_family_where_it_can_occur() {
+    void every_reason_code_is_tested_at_each_hook_and_in_each_family_where_it_can_occur() {
         List<String> missing = new ArrayList<>();
         for (Reason reason : Reason.values()) {
             for (Family family : Family.values()) {
@@ -95,7 +98,7 @@ class CompletenessTest {
     }
 
     @Test
-    void reasons_declared_impossible_have_no_test_row() {
+    void no_test_case_expects_a_reason_code_that_is_declared_impossible() {
         List<String> wrong = new ArrayList<>();
         for (Row row : Rows.all()) {
             for (Reason reason : row.reasons()) {
@@ -110,7 +113,7 @@ class CompletenessTest {
     }
 
     @Test
-    void row_descriptions_are_unique() {
+    void test_case_descriptions_are_unique() {
         assertThat(Rows.all().stream().map(Row::sentence)).doesNotHaveDuplicates();
     }
 
@@ -125,7 +128,7 @@ class CompletenessTest {
         return hook != Hook.EGRESS || !NOT_AT_EGRESS.containsKey(reason);
     }
 
-    /** Whether a row covers the reason. Plain forwarding counts no reason, so any row without reasons covers NONE. */
+    /** Whether a test case covers the reason code. A test case that expects no reason code covers NONE. */
     private static boolean hasRow(Reason reason, Family family, Hook hook) {
         return Rows.all().stream()
                 .filter(row -> row.families().contains(family) && row.hooks().contains(hook))

@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Rows about two connections with the same addresses and ports at an SNI listener. A verified connection replaces the
- * earlier one; a forged one has no effect.
+ * Test cases for two connections with the same addresses and ports at an SNI listener. A connection that completes its
+ * handshake replaces the earlier connection. A forged connection has no effect.
  */
 final class ContestRows {
 

@@ -78,7 +78,7 @@ final class Conversation {
         return accepted && client.isClosed() && target.isClosed();
     }
 
-    /** The client sends these bytes. */
+    /** Makes the client send the bytes between these two stream offsets. */
     void send(int from, int to) {
         for (int at = from; at < to; at += 1400) {
             ofClient(client.segment(at, Math.min(to, at + 1400)));
@@ -110,7 +110,7 @@ final class Conversation {
         }
     }
 
-    /** Advances the time. No other connection may have a pending timeout. */
+    /** Advances the time and runs the timer. The timer is shared, so no other connection may have a timeout pending. */
     void later(double seconds) {
         settle(Leg.FED);
         model.later(seconds);
@@ -126,7 +126,7 @@ final class Conversation {
         settle(Leg.values());
     }
 
-    /** Like {@link #settle()}, but only for packets on the given legs. */
+    /** Delivers the packets in flight on the given parts of the path, until none is left there. */
     void settle(Leg... legs) {
         for (List<Flight> next = take(legs); !next.isEmpty(); next = take(legs)) {
             next.forEach(this::deliver);

@@ -41,7 +41,7 @@ public final class DataPath implements AutoCloseable {
      */
     private static final int CHECKSUM_COMPLETE = 4;
 
-    /** The minimum size of the output buffer: delayed binding can turn even the shortest packet into a full segment. */
+    /** The minimum output buffer size. With SNI routing, a short input packet can produce a full-sized segment. */
     static final int LONGEST_MADE = 1600;
 
     private static final byte POISON = (byte) 0xa5;
@@ -62,7 +62,7 @@ public final class DataPath implements AutoCloseable {
     private long knownCount;
     private Map<String, Long> known = Map.of();
 
-    /** @param connections the capacity of the flow tables */
+    /** Loads the BPF programs with flow tables for the given number of connections. */
     public DataPath(Surroundings surroundings, int connections) {
         this.connections = connections;
         this.surroundings = surroundings;
@@ -142,7 +142,7 @@ public final class DataPath implements AutoCloseable {
         work.join();
     }
 
-    /** Installs a setup and gives its listeners these modes. Later setups keep the modes. */
+    /** Writes a configuration to the maps and sets the forwarding modes, which also apply to later configurations. */
     public void install(Setup setup, Modes wanted) {
         boolean isFirst = modes.equals(Modes.NONE) && !wanted.equals(Modes.NONE);
         modes = wanted;
@@ -152,7 +152,7 @@ public final class DataPath implements AutoCloseable {
         }
     }
 
-    /** Sets the load balancing options, starting with the next installed setup. */
+    /** Sets the load balancing options. They take effect when the next configuration is installed. */
     void pool(Pooling wanted) {
         if (pooling.equals(Pooling.NONE) != wanted.equals(Pooling.NONE)) {
             Pooling.forget(objects);
@@ -168,7 +168,7 @@ public final class DataPath implements AutoCloseable {
         return tables;
     }
 
-    /** The delayed binding programs, which are loaded on the first call. */
+    /** Returns the SNI routing part of the data path. The first call loads its BPF programs. */
     Hellos hellos() {
         if (hellos == null) {
             hellos = new Hellos(objects, tables, surroundings.tap());
@@ -182,16 +182,12 @@ public final class DataPath implements AutoCloseable {
         return shadows;
     }
 
-    /**
-     * Passes a frame to a program.
-     *
-     * @param side where the packet arrives; at egress, packets leave to the clients
-     */
+    /** Passes a frame to a BPF program as if it arrived on {@code side}. At egress, it leaves towards the clients. */
     public Outcome run(Hook hook, Side side, byte[] frame) {
         return run(hook, side, frame, 0);
     }
 
-    /** @param segment the size of the segments into which the packet will be split, for TC programs; 0 if it will not be split */
+    /** Runs a frame with a GSO size, which only TC programs see. A {@code segment} of 0 means no segmentation. */
     public Outcome run(Hook hook, Side side, byte[] frame, int segment) {
         Counters before = last == null ? counters() : last;
         Passage passage = pass(hook, side, frame, segment);
@@ -200,14 +196,12 @@ public final class DataPath implements AutoCloseable {
         return new Outcome(passage.verdict(), passage.frame(), after.since(before));
     }
 
-    /**
-     * Reads the counters again, so that the next packet's outcome does not include the effects of an earlier command.
-     */
+    /** Discards the cached counters, so that earlier changes are not attributed to the next packet. */
     void rereadCounters() {
         last = null;
     }
 
-    /** @param frame the resulting packet */
+    /** The action that a BPF program took, and the frame as the program left it. */
     public record Passage(Hook.Verdict verdict, byte[] frame) {}
 
     /** Like {@link #run}, but does not read the counters. */
@@ -227,14 +221,14 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Set this if the programs will resize packets. A resize makes the kernel discard the NIC's checksum, but a test
-     * run would still verify that checksum and fail.
+     * Stops simulating the NIC's checksum. Use this if the programs resize packets: the kernel then discards that
+     * checksum, but BPF_PROG_TEST_RUN would still verify it and fail.
      */
     public void forgetSums(boolean forgets) {
         forgetsSums = forgets;
     }
 
-    /** Enables the queue for early fragments. Any interface will do, because tests send nothing. */
+    /** Enables the queue for out-of-order fragments. Its interface is arbitrary, because test runs transmit nothing. */
     void openLine() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment line = NodeAbi.WaitingLine.LAYOUT.allocate(arena);

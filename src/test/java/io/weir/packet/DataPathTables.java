@@ -73,7 +73,7 @@ public final class DataPathTables implements AutoCloseable {
         buckets = count;
     }
 
-    /** Sets the rates of the limits for new connections. */
+    /** Sets the rate limits for new connections. */
     void limits(RateLimits limits) {
         this.limits = limits;
     }
@@ -268,7 +268,7 @@ public final class DataPathTables implements AutoCloseable {
         earlier(FlowAbi.Flow.SEEN, flow, jiffies);
         earlier(FlowAbi.Flow.CREATED, flow, jiffies);
         if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP && !isHalfOpen(record.number(FlowAbi.Flow.STATE))) {
-            earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies); // the time of the last target check
+            earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies); // UDP keeps the time of its last target check here
         }
         earlier(FlowAbi.Flow.HOP_CHECKED, flow, jiffies / MOMENT);
     }

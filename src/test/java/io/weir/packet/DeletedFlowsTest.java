@@ -17,13 +17,13 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The packets of connections that an operator has ended. */
+/** Tests how packets are handled after an operator has deleted their connection. */
 @KernelTest
 class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_client_segment_becomes_an_rst_for_the_client_and_one_for_the_target(Family family) {
+    void a_client_segment_on_a_deleted_flow_resets_both_client_and_target(Family family) {
         run(family, story -> {
             story.handshake();
             delete(story);
@@ -38,7 +38,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_half_closed_connection_is_reset(Family family) {
+    void a_half_closed_connection_is_reset_after_its_flow_is_deleted(Family family) {
         run(family, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
@@ -50,7 +50,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void in_direct_return_a_download_after_the_clients_fin_is_reset(Family family) {
+    void in_direct_return_a_deleted_flow_is_reset_even_after_the_client_has_sent_its_fin(Family family) {
         run(family, story -> {
             DirectReturnRows.Direct direct = DirectReturnRows.Direct.of(story, DirectWay.ALL.getFirst());
             direct.connects(CLIENT, TARGET);
@@ -63,7 +63,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void in_full_nat_the_target_is_reset_by_its_own_segment_and_its_rst_reaches_the_client(Family family) {
+    void in_full_nat_a_target_segment_on_a_deleted_flow_resets_both_ends(Family family) {
         run(family, story -> {
             story.forwardBy(FullNatRows.FULL_NAT);
             Translated connection = Translated.usual(story).connects();
@@ -89,7 +89,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_late_packet_of_the_target_passes_unchanged_because_it_may_belong_to_a_direct_connection(Family family) {
+    void a_late_packet_from_the_target_of_a_deleted_flow_passes_unchanged(Family family) {
         run(family, story -> {
             story.handshake();
             delete(story);
@@ -102,7 +102,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_syn_ack_is_forwarded_because_it_may_belong_to_a_new_connection_on_a_peer(Family family) {
+    void a_syn_ack_on_a_deleted_flow_is_forwarded(Family family) {
         run(family, story -> {
             story.handshake();
             delete(story);

@@ -43,7 +43,7 @@ class DirectReturnModelTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_connection_keeps_its_target_and_its_tunnel_through_changes_and_floods(Family family) {
+    void a_connection_keeps_its_target_and_tunnel_during_configuration_changes_and_syn_floods(Family family) {
         inHistory(family, history -> {
             IntStream.range(0, STEPS).forEach(history::step);
             assertThat(history.path.tables().read().halfOpen().size())

@@ -23,12 +23,12 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Direct server return, by MAC and through a tunnel. Only the client's packets pass. */
+/** Test cases for direct server return, by MAC address and by tunnel. The data path sees only the client's packets. */
 final class DirectReturnRows {
 
     private DirectReturnRows() {}
 
-    /** The packets of a story in this mode. */
+    /** Sends the packets of a test case in one variant of direct server return. */
     record Direct(Story story, DirectWay way) {
 
         static Direct of(Story story, DirectWay way) {

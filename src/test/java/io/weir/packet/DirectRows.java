@@ -22,8 +22,8 @@ import java.nio.channels.SocketChannel;
 import java.util.List;
 
 /**
- * Rows about a target that already has another connection from the same client port: an earlier one, or a direct one
- * that bypasses Weir.
+ * Test cases in which the target already has another connection from the same client port. That connection is either an
+ * earlier one through Weir, or a direct connection that bypasses Weir.
  */
 final class DirectRows {
 

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A variant of direct server return, and the frames that it must send.
+ * A variant of direct server return. This record builds the frames that the data path is expected to send.
  *
  * @param crosses whether targets are in a different address family than their clients
  */
@@ -53,8 +53,8 @@ record DirectWay(DirectReturn way, boolean crosses) {
     }
 
     /**
-     * @param sent the actual frame, which supplies the fields that the data path may choose: identification, flow label
-     *     and UDP source port
+     * Builds the expected output frame. The IP identification, flow label and UDP source port are unpredictable, so
+     * they are copied from the actual frame {@code sent}.
      */
     byte[] frame(Packet packet, Role target, Role source, byte[] sent) {
         byte[] plain = packet.routed(target.side(), target).frame();

@@ -6,8 +6,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Parses a frame and checks all its checksums: IP, TCP, UDP, ICMP, and those of a quote if it is complete. It shares only the
- * checksum arithmetic with {@link Packet}, which writes frames, so the same error cannot hide in both.
+ * Parses a frame and checks all its checksums: IP, TCP, UDP, ICMP, and those of a complete packet quoted in an ICMP
+ * error. This parser shares only the checksum arithmetic with {@link Packet}, which writes frames, so a bug in one
+ * class is not hidden by the same bug in the other.
  */
 public final class Dissector {
 
@@ -24,7 +25,7 @@ public final class Dissector {
         return dissect(frame).wrong;
     }
 
-    /** A line for each header. */
+    /** Describes a frame as text, with one line for each header. */
     public static String text(byte[] frame) {
         Dissector dissector = dissect(frame);
         return String.join("\n", dissector.lines) + (dissector.wrong.isEmpty() ? "" : "\n" + dissector.wrong);
@@ -57,7 +58,9 @@ public final class Dissector {
         }
     }
 
-    /** @param inside "" for the packet itself, or the header that quotes it; a quote may be cut short */
+    /**
+     * Parses an IPv4 header. {@code inside} is empty, or names the header that quotes this possibly truncated packet.
+     */
     private void ipv4(int at, int end, String inside) {
         int header = (u8(at) & 15) * 4;
         int total = u16(at + 2);

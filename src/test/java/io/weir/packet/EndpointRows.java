@@ -24,12 +24,12 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Rows about a node that is the server or the client of a connection that a peer forwards. The node's own server is
- * OWN_TARGET.
+ * Test cases in which this host is the server or the client of a connection that another node forwards. The server on
+ * this host is OWN_TARGET.
  */
 final class EndpointRows {
 
-    /** The peer is a server too. */
+    /** The other cluster node, which also runs a backend server. */
     private static final Role PEER = OTHER_TARGET;
 
     private EndpointRows() {}

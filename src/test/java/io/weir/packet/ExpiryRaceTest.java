@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Expiry runs at its highest speed while packets end flows and open them again. */
+/** Runs flow expiry as fast as possible while packets close and reopen the same flows. */
 @KernelTest
 class ExpiryRaceTest {
 
     private static final int ROUNDS = 5_000;
 
     @Test
-    void a_flow_confirmed_while_expiry_frees_its_slot_is_kept_and_counted() {
+    void a_new_flow_survives_if_expiry_concurrently_frees_the_same_slot() {
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
                 try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
@@ -34,7 +34,7 @@ class ExpiryRaceTest {
         }
     }
 
-    /** Opens connections from one port, one after the other. The target resets each of them, and the next SYN replaces it. */
+    /** Opens connections from one port in sequence. The target resets each connection, and the next SYN replaces it. */
     private static void churn(DataPath path, Role client) {
         byte[] syn = packet(client, Role.VIP, Transport.SYN);
         byte[] synAck = packet(Role.TARGET, client, Transport.SYN | Transport.ACK);

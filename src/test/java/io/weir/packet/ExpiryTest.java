@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Removal of flows by the kernel timer, and its counters. Each test has its own data path and timer. */
+/** Tests how the BPF timer removes and counts expired flows. Each test has its own data path and timer. */
 @KernelTest
 class ExpiryTest extends SurroundedTest {
 
@@ -76,7 +76,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_late_answer_reactivates_a_silent_flow(Family family) {
+    void a_late_answer_reactivates_a_flow_after_its_idle_timeout(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(Setup.ESTABLISHED_SECONDS + 1);
@@ -93,7 +93,7 @@ class ExpiryTest extends SurroundedTest {
     }
 
     @Test
-    void with_direct_return_a_closed_flow_becomes_silent_and_keeps_its_target_for_a_late_packet() {
+    void with_direct_return_a_closed_flow_is_remembered_so_that_a_late_packet_reaches_its_target() {
         run(Family.V4, story -> {
             story.forwardBy(Modes.of(ServiceAbi.SERVICE_DSR));
             Stream.of(story.syn(CLIENT, VIP), story.tcp(CLIENT, VIP, ACK), story.tcp(CLIENT, VIP, FIN | ACK))
@@ -156,7 +156,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_that_its_client_has_reset_is_silent_after_the_closing_timeout(Family family) {
+    void a_flow_that_its_client_has_reset_stops_counting_as_active_after_the_closing_timeout(Family family) {
         run(family, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
@@ -171,7 +171,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void silent_flows_are_evicted_when_the_table_fills(Family family) {
+    void silent_flows_past_their_idle_timeout_are_evicted_when_the_table_fills(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(Setup.ESTABLISHED_SECONDS + 1);
@@ -181,7 +181,7 @@ class ExpiryTest extends SurroundedTest {
             story.client(syn)
                     .ending(TARGET)
                     .counting(Count.SYNS)
-                    .sent(story.forwarded(syn)); // the silent flow has already ended
+                    .sent(story.forwarded(syn)); // the idle flow was already counted as ended
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
             Packet ack = story.tcp(OTHER_CLIENT, VIP, ACK);
@@ -197,7 +197,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void closing_flows_expire_early_and_replaced_flows_immediately_and_each_is_counted_once(Family family) {
+    void closing_and_replaced_flows_expire_early_and_are_counted_once(Family family) {
         run(family, story -> {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             Packet reset = story.tcp(TARGET, OTHER_CLIENT, RST);
@@ -236,7 +236,7 @@ class ExpiryTest extends SurroundedTest {
                 rest(story, 0);
                 passAll(story);
             }
-            story.answers(story.tcp(TARGET, CLIENT, RST)); // this is not an early RST
+            story.answers(story.tcp(TARGET, CLIENT, RST)); // too late to count as a failed connection
         });
     }
 
@@ -276,7 +276,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void expiry_ignores_a_pause_of_more_than_a_minute(Family family) {
+    void expiry_cannot_be_paused_for_more_than_a_minute(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(Setup.TCP_MEMORY_SECONDS + 1);
@@ -309,7 +309,7 @@ class ExpiryTest extends SurroundedTest {
             story.exchange();
             story.handshake();
             story.handshake(OTHER_CLIENT, VIP, TARGET);
-            story.asks(story.tcp(CLIENT, VIP, RST)); // this RST could be forged too
+            story.asks(story.tcp(CLIENT, VIP, RST)); // unverified, so the flow must be kept
             story.later(Setup.CLOSING_SECONDS + 1);
             story.path().objects().startExpiry();
             await(
@@ -345,7 +345,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_unverified_connection_has_the_established_timeout_and_is_not_counted_as_a_failed_handshake(Family family) {
+    void an_unverified_connection_times_out_like_an_established_one_and_is_not_counted_as_failed(Family family) {
         run(family, story -> {
             HandshakeRows.unproven(story);
             story.later(Setup.SYN_SECONDS + 1);

@@ -76,7 +76,7 @@ class FlowRaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void no_handshake_evicts_another_while_the_bucket_has_free_slots(Family family) {
+    void concurrent_handshakes_do_not_evict_each_other_while_the_bucket_has_free_slots(Family family) {
         int each = family == Family.V4 ? 15 : 7;
         assertThat(roundsByHandshakes(family, each, each)).isEqualTo(Map.of(2L * each, ROUNDS));
     }
@@ -240,12 +240,12 @@ class FlowRaceTest {
         for (int i = 0; i < PACKETS; i += 8) {
             List<Passage> passages = connections.get(random.nextInt(connections.size()));
             for (int step = 0; step < 8; step++) {
-                // SYN, SYN-ACK, ACK, and then any packet
+                // Send the SYN, SYN-ACK and ACK first, and then random packets of the connection.
                 int which = step == 0 ? 0 : step == 1 ? 4 : step == 2 ? 1 : random.nextInt(passages.size());
                 Passage passage = passages.get(which);
                 DataPath.Passage result = path.pass(Hook.XDP, passage.side, passage.frame, 0);
                 if (result.verdict() != Hook.Verdict.SENT) {
-                    continue; // its connection has ended
+                    continue; // the packet's connection has ended
                 }
                 sent.incrementAndGet();
                 if (!Arrays.equals(result.frame(), passage.sent)) {

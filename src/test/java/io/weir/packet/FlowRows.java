@@ -12,7 +12,7 @@ import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;
 import java.util.List;
 
-/** Rows about established TCP flows: data, silence and timeouts. */
+/** Test cases for established TCP flows: data, idle periods and timeouts. */
 final class FlowRows {
 
     private FlowRows() {}

@@ -25,7 +25,7 @@ import io.weir.packet.Counters.Count;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** Rows about sending packets, and about obstacles that prevent it. */
+/** Test cases for sending packets, including packets that the data path cannot send by itself. */
 final class ForwardRows {
 
     private static final byte[] ROUTER_ALERT = {(byte) 0x94, 4, 0, 0};
@@ -237,7 +237,7 @@ final class ForwardRows {
                         }));
     }
 
-    /** A row that sends a SYN twice to a target that cannot be reached directly. */
+    /** Returns a test case that sends a SYN twice to a target that only the kernel's stack can reach. */
     private static Row toTarget(String sentence, Role target, Reason reason) {
         return Row.of(sentence, story -> {
                     story.weights(target);
@@ -254,8 +254,8 @@ final class ForwardRows {
     }
 
     /**
-     * A row in which the kernel's stack must forward data in both directions. Replies stay untranslated on the way in,
-     * because the stack would drop packets from the VIP as forged.
+     * Returns a test case in which the kernel's stack must forward data in both directions. Replies are not translated
+     * at ingress, because the stack would drop an incoming packet whose source is the VIP.
      */
     private static Row obstructed(String sentence, Reason reason, UnaryOperator<Packet> change) {
         return Row.of(sentence, story -> {
@@ -268,7 +268,7 @@ final class ForwardRows {
                 .counting(reason, Reason.REPLY_BY_STACK);
     }
 
-    /** A target's packet that is counted but not translated. */
+    /** Sends a packet from the target, and expects it to be counted but not translated. */
     private static Step seenOnly(Story story, Packet packet) {
         return story.target(packet)
                 .counting(Count.PACKETS_REPLY)

@@ -13,7 +13,7 @@ import io.weir.model.IpAddress.Family;
 import io.weir.packet.Tables.State;
 import java.util.List;
 
-/** Rows about fragmented datagrams. Only the first fragment has the ports. */
+/** Test cases for fragmented datagrams, where only the first fragment contains the ports. */
 final class FragmentRows {
 
     private static final int PIECE = 512;

@@ -31,7 +31,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Rows about the packets of one connection in full NAT and with hairpin. */
+/** Test cases for the packets of a single connection in full NAT and in hairpin NAT. */
 final class FullNatRows {
 
     static final Modes FULL_NAT = Modes.of(ServiceAbi.SERVICE_FULL_NAT);
@@ -168,7 +168,8 @@ final class FullNatRows {
                     Translated itself = Translated.usual(story).of(TARGET).fromPort(40_000);
                     itself.begins();
                     Packet synAck = itself.reply(story.synAck(TARGET, TARGET));
-                    // Correct the expected counters: Step counts any packet to the target's address as a request.
+                    // The client is also the target here, so Step would count this reply as a request. Correct for
+                    // that.
                     int bytes = synAck.network().length;
                     story.target(synAck)
                             .counting(TARGET, Count.PACKETS_FORWARD, -1)

@@ -24,7 +24,7 @@ import io.weir.packet.Counters.Count;
 import java.util.List;
 import java.util.Optional;
 
-/** Rows about packets that bypass the listeners, and about forged packets. */
+/** Test cases for forged packets, and for packets that try to reach a target without using a listener. */
 final class GuardRows {
 
     private static final int SSH = 22;
@@ -39,7 +39,7 @@ final class GuardRows {
                             story.client(api).dropped(Reason.LOOPBACK);
                             story.client(story.udp(CLIENT, LOOPBACK_TARGET)).dropped(Reason.LOOPBACK);
                             story.client(ping(story, api)).dropped(Reason.LOOPBACK);
-                            // This also applies to a listener without an address.
+                            // The packet is dropped even if a wildcard listener uses its port.
                             story.client(toPort(story.syn(CLIENT, LOOPBACK_TARGET), ANYWHERE.port()))
                                     .dropped(Reason.LOOPBACK);
                             IpAddress own = IpAddress.parse(story.v4() ? "127.8.7.6" : "::1");
@@ -118,7 +118,7 @@ final class GuardRows {
                             protect(story);
                             story.client(toPort(story.syn(NEAR_LINK_TARGET, TARGET), SSH))
                                     .passed(Reason.NOT_SERVICE);
-                            // arrives on the wrong interface, so it is forged
+                            // This target's address arrives on the wrong interface, so the packet is forged.
                             story.client(toPort(story.syn(OTHER_TARGET, TARGET), SSH))
                                     .dropped(Reason.PROTECTED);
                         })

@@ -16,7 +16,7 @@ import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;
 import java.util.List;
 
-/** Rows about TCP connections that find the table full. */
+/** Test cases for TCP connections that are opened while the flow table is full. */
 final class GuestRows {
 
     private GuestRows() {}

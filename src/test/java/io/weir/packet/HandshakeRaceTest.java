@@ -38,7 +38,7 @@ class HandshakeRaceTest {
 
     private final long seed = Seed.pick();
 
-    /** @param together whether the threads synchronize before they send this frame */
+    /** A frame to send. If {@code together} is true, the threads wait for each other before they send it. */
     private record Arrival(Side side, byte[] frame, boolean together) {}
 
     @ParameterizedTest

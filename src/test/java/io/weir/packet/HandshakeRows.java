@@ -22,7 +22,7 @@ import io.weir.packet.Tables.State;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Rows about handshakes, from the first SYN to the confirmed flow. */
+/** Test cases for TCP handshakes, from the first SYN until the flow is established. */
 final class HandshakeRows {
 
     /** How far an acknowledgment may be ahead of the target's first sequence number. */

@@ -15,7 +15,7 @@ import io.weir.packet.Counters.Count;
 import io.weir.packet.Hellos.Outcome;
 import java.util.List;
 
-/** Handshakes and hellos in unusual packets. */
+/** Test cases for SNI routing when the handshake or the ClientHello arrives in unusual packets. */
 final class HelloFormRows {
 
     private static final int ECN_SETUP = 0xc0;

@@ -5,7 +5,10 @@ import static io.weir.packet.Role.OTHER_TARGET;
 import java.util.Arrays;
 import java.util.BitSet;
 
-/** Predicts when a connection must get a target and which one, from the segments received and the elapsed time. */
+/**
+ * A reference model of SNI routing. From the received segments and the elapsed time, it predicts when a target must be
+ * chosen, and which target.
+ */
 final class HelloModel {
 
     private static final int GAPS = 7;

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Rows about routing by the first bytes of a connection, and about the hello counters. */
+/** Test cases for routing by the first bytes of a connection, and for the ClientHello counters. */
 final class HelloRows {
 
     private HelloRows() {}

@@ -141,7 +141,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void no_byte_is_lost_when_client_data_races_with_the_target_answer_on_another_processor() {
+    void no_byte_is_lost_when_client_data_and_the_syn_ack_arrive_on_different_cpus() {
         times(5, random -> {
             path.forgetFlowsAlone();
             new BindingRace(path).run(random);
@@ -159,7 +159,7 @@ class HelloTest extends SurroundedTest {
             for (forger.port = 30_000; forger.port < 45_000; forger.port++) {
                 forger.isn = 1_000_000 + random.nextInt(1 << 30);
                 forger.cookie = Tcp.in(pass(forger.syn())).sequence() + (1 << 30);
-                // forge only a few ACKs, because one guess in 2^24 matches the previous period's cookie
+                // Forge only a few ACKs, because each has a chance of 1 in 2^24 to match an older valid SYN cookie.
                 if (forger.port % 200 < 2) {
                     pass(forger.hello());
                 }
@@ -200,7 +200,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_client_whose_acknowledged_bytes_were_evicted_is_reset_unless_it_sends_them_again() {
+    void a_client_is_reset_if_its_buffered_hello_is_evicted_and_not_retransmitted() {
         times(1, random -> {
             Caller reading = new Caller(story);
             Caller calling = reading.next();
@@ -221,9 +221,7 @@ class HelloTest extends SurroundedTest {
         });
     }
 
-    /**
-     * Gets the given number of client bytes acknowledged, runs {@code then}, and evicts the hello by filling the table.
-     */
+    /** Sends part of a ClientHello, runs {@code then}, and fills the table so that the ClientHello is evicted. */
     private void givesWayAfter(Caller caller, int bytes, Runnable then) {
         path.hellos().clear();
         caller.opens();
@@ -234,7 +232,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_syn_cookie_is_valid_only_for_its_addresses_and_options_and_for_two_periods() {
+    void a_syn_cookie_is_rejected_after_two_periods_or_with_other_addresses_or_options() {
         times(1, random -> {
             Caller caller = new Caller(story);
             Caller late = caller.next();
@@ -283,8 +281,8 @@ class HelloTest extends SurroundedTest {
     }
 
     /**
-     * Runs three consecutive connections from one port without clearing state. The network recovers before a handshake
-     * times out.
+     * Runs three consecutive connections from one port over a lossy network, without clearing state between them. The
+     * losses stop before a handshake can time out.
      */
     private void histories(Random random) {
         int port = nextPort();
@@ -319,7 +317,7 @@ class HelloTest extends SurroundedTest {
 
     private record Part(int from, int to) {}
 
-    /** Sends the parts of a hello. The target must get all bytes without any timer firing or further packet. */
+    /** Sends a ClientHello in parts. The target must receive all of it without a timeout or a retransmission. */
     private Outcome arrives(Random random, byte[] hello, List<Part> parts) {
         Conversation conversation = open(random, hello);
         parts.forEach(part -> conversation.send(part.from(), part.to()));

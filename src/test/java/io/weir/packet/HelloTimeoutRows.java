@@ -10,7 +10,7 @@ import io.weir.packet.Hellos.Outcome;
 import java.util.Arrays;
 import java.util.List;
 
-/** {@code :hello-timeout-ms} and {@code :when-no-name}. */
+/** Test cases for the options {@code :hello-timeout-ms} and {@code :when-no-name}. */
 final class HelloTimeoutRows {
 
     private HelloTimeoutRows() {}

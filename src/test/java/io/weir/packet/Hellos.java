@@ -25,7 +25,9 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The delayed binding of a {@link DataPath}: reads, ages and clears its tables, and runs its timer program. */
+/**
+ * Gives tests access to the SNI routing of a {@link DataPath}: reads, ages and clears its tables, and runs its timer.
+ */
 final class Hellos {
 
     /** The number of bytes that are buffered per connection. */
@@ -53,7 +55,7 @@ final class Hellos {
         EVICTED
     }
 
-    /** The side effects of a packet: counted hellos and injected frames. */
+    /** The side effects of a packet: the ClientHello counters that it incremented and the frames that it injected. */
     record Effects(List<Outcome> counted, List<byte[]> fed) {
         static final Effects NONE = new Effects(List.of(), List.of());
     }
@@ -80,12 +82,12 @@ final class Hellos {
         return new Effects(counted(), fed());
     }
 
-    /** The frames that the data path has injected on behalf of clients since the last call. */
+    /** Returns the frames that the data path has injected on behalf of clients since the last call. */
     List<byte[]> fed() {
         return tap.take();
     }
 
-    /** The hellos that were counted for the default proxy since the last call. */
+    /** Returns one entry for each ClientHello that the default proxy has counted since the last call. */
     List<Outcome> counted() {
         List<Outcome> counted = new ArrayList<>();
         BpfMap map = objects.map(MapShape.HELLO_COUNTS);
@@ -139,8 +141,8 @@ final class Hellos {
     }
 
     /**
-     * Ages the timestamp at which a target declined SACK. A day in test jiffies overflows 32 bits, so it is truncated
-     * as in the data path.
+     * Moves the time at which a target last declined SACK into the past. At the tests' jiffy rate, a day overflows 32
+     * bits, so the value is truncated just as the data path truncates it.
      */
     void ageSackByDays(double days) {
         Field seen = HelloLayouts.TARGET_OPTIONS.field("sack_seen");
@@ -170,14 +172,14 @@ final class Hellos {
         });
     }
 
-    /** Runs the timer program. Its input is a copy of an arbitrary segment, and it handles both families. */
+    /** Runs the timer program once for both address families. The program needs an arbitrary TCP segment as input. */
     void tick() {
         byte[] frame = Packet.between(Family.V4, OTHER_CLIENT, VIP, new Tcp(1, 1, ACK, 0, 0, new byte[0], new byte[0]))
                 .frame();
         new TestRun(frame, new byte[0], DataPath.LONGEST_MADE, 1, 0).on(objects.program(BpfObjects.TICK));
     }
 
-    /** Removes all connections, as if they were evicted, and the TCP options learned from targets. */
+    /** Removes all pending connections as if they were evicted. Also forgets the TCP options learned from targets. */
     void clear() {
         rewrite(hello -> HelloLayouts.HELLO.field("stage").set(hello, 0));
         BpfMap sets = objects.map(MapShape.HELLO_SETS);

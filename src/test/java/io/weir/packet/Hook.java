@@ -5,7 +5,7 @@ public enum Hook {
     /** XDP. Packets that it passes on reach {@link #INGRESS}. */
     XDP(2, 1),
     INGRESS(-1, 2),
-    /** TC egress, for replies that the kernel's stack sends. Packets of clients arrive at {@link #INGRESS}. */
+    /** TC egress, which sees replies that the kernel's stack sends. Client packets then arrive at {@link #INGRESS}. */
     EGRESS(-1, 2);
 
     private static final int XDP_TX = 3;
@@ -20,9 +20,9 @@ public enum Hook {
         this.drop = drop;
     }
 
-    /** The result for a packet. */
+    /** The action that a BPF program takes on a packet. */
     public enum Verdict {
-        /** Sent without the kernel's stack. */
+        /** The program sent the packet directly, bypassing the kernel's stack. */
         SENT,
         PASSED,
         DROPPED
@@ -42,7 +42,7 @@ public enum Hook {
         throw new AssertionError(this + " returned " + action);
     }
 
-    /** The hook at which client packets arrive when a row tests this hook. */
+    /** Returns the hook at which client packets arrive when this hook is tested. */
     public Hook forClients() {
         return this == EGRESS ? INGRESS : this;
     }

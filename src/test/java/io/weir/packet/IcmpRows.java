@@ -20,8 +20,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Rows about ICMP errors. They are matched to a flow by the packet that they quote, and both the error and the quote are
- * translated.
+ * Test cases for ICMP errors. The data path matches an error to a flow by the packet that it quotes, and translates
+ * both the error and the quoted packet.
  */
 final class IcmpRows {
 
@@ -228,7 +228,7 @@ final class IcmpRows {
                         .counting(Reason.REPLY_BY_STACK));
     }
 
-    /** An error from the targets' side reaches the client. */
+    /** Sends an ICMP error from the targets' side, and expects it to reach the client. */
     static void answers(Story story, Role by, Packet wrong, Packet original, int quoted) {
         Packet error = error(story, by, CLIENT, wrong, quoted);
         Packet expected = error(story, by, CLIENT, original, quoted);
@@ -239,16 +239,16 @@ final class IcmpRows {
                 story.target(error), story.hook() == Hook.EGRESS ? expected : expected.routed(Side.CLIENTS, CLIENT));
     }
 
-    /** An error from the clients' side reaches the target. */
+    /** Sends an ICMP error from the clients' side, and expects it to reach the target. */
     static void asks(Story story, Role by, Packet wrong, Packet original, int quoted) {
         Packet expected = error(story, by, TARGET, original, quoted).routed(Side.SERVERS, TARGET);
         story.client(error(story, by, VIP, wrong, quoted)).sent(expected.with(TARGET.mac(), Side.SERVERS.mac()));
     }
 
     /**
-     * "Fragmentation needed" or "packet too big".
+     * Builds an ICMP "fragmentation needed" or ICMPv6 "packet too big" error.
      *
-     * @param quoted how many bytes after the IP header are quoted
+     * @param quoted the number of bytes after the IP header that the error quotes
      */
     static Packet error(Story story, Role by, Role to, Packet about, int quoted) {
         byte[] network = about.network();

@@ -31,10 +31,10 @@ import java.util.stream.Stream;
 /** Writes a {@link Setup} into the maps. */
 final class Installation {
 
-    /** The size of the smallest target table that has a member list. */
+    /** The minimum number of slots at which a target table also stores a list of its group's members. */
     private static final int LISTED = 64;
 
-    /** The distance between two target tables. It is large enough that each member list can hold all targets. */
+    /** The number of map entries reserved for each target table, including a member list that can hold all targets. */
     private static final int ROOM = 1024;
 
     private final BpfObjects objects;
@@ -44,7 +44,7 @@ final class Installation {
     private int generation;
     private Set<Optional<IpAddress>> before = Set.of();
 
-    /** @param room the capacity of the flow table, which overrides the setup */
+    /** Creates a writer for these maps. {@code room} is the flow table's capacity, and overrides the {@link Setup}. */
     Installation(BpfObjects objects, Surroundings surroundings, int room) {
         this.room = room;
         this.objects = objects;
@@ -142,7 +142,7 @@ final class Installation {
         }
     }
 
-    /** Each interface accepts the MACs of all others, because in some rows a packet arrives on the wrong interface. */
+    /** Makes each interface accept the MACs of all interfaces, because some tests send on the wrong interface. */
     private void localMacs(Arena arena) {
         for (Side at : Side.values()) {
             for (Side side : Side.values()) {
@@ -314,7 +314,7 @@ final class Installation {
         for (Setup.Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int own = protocol == Protocol.TCP ? 1 : 2;
-                // for a port range, also set the reply bit, because targets may reply from these ports
+                // Targets of a port range may reply from the same ports, so also mark these as reply ports.
                 int all = listener.ports().isOnePort() ? own : own | own << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, all, (a, b) -> a | b);

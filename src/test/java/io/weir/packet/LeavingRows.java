@@ -20,8 +20,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Rows about targets that accept no new connections because they are unhealthy, drained, removed or have an open
- * circuit. A client port that used such a target gets another one, and forged packets move no connection.
+ * Test cases for targets that accept no new connections because they are unhealthy, drained or removed, or because
+ * their circuit breaker is open. A new connection from a reused client port must go to another target. Forged packets
+ * must not move an existing connection.
  */
 final class LeavingRows {
 

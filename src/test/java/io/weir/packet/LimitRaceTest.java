@@ -15,7 +15,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Two processors use the same rate limit while the kernel's clock advances. */
+/** Tests two CPUs that use the same rate limit concurrently while the kernel's clock advances. */
 @KernelTest
 class LimitRaceTest extends SurroundedTest {
 

@@ -16,7 +16,7 @@ import io.weir.packet.Counters.Count;
 import java.util.List;
 import java.util.Optional;
 
-/** Rows about limits of new connections. */
+/** Test cases for rate limits on new connections. */
 final class LimitRows {
 
     private LimitRows() {}

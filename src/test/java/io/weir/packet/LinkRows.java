@@ -11,7 +11,7 @@ import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import java.util.List;
 
-/** Rows about targets with link-local addresses, which no route leads to. */
+/** Test cases for targets with link-local addresses, which cannot be found by a route lookup. */
 final class LinkRows {
 
     private LinkRows() {}
@@ -64,7 +64,7 @@ final class LinkRows {
                 .sent(toLink(ack, target));
     }
 
-    /** The packet as it leaves. The kernel finds the neighbour and writes the MACs. */
+    /** Returns the expected outgoing packet. Its MAC addresses are zero, because the kernel fills them in later. */
     private static Packet toLink(Packet packet, Role target) {
         return packet.toward(target).with(Mac.NONE, Mac.NONE).withHops(packet.hops() - 1);
     }

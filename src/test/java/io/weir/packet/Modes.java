@@ -22,11 +22,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The modes of all listeners. They overwrite the values written by {@link Installation}.
+ * The forwarding modes of all listeners. They overwrite the values written by {@link Installation}.
  *
  * @param flags the bits of {@code enum service_flag}
- * @param sources the hosts whose addresses the listeners use as source addresses
- * @param ports the number of source ports, starting at {@link #FIRST_PORT}
+ * @param sources the hosts whose addresses are used as NAT source addresses
+ * @param ports the number of NAT source ports, starting at {@link #FIRST_PORT}
  */
 public record Modes(int flags, List<Role> sources, int ports, int share, int shares, int guePort) {
 
@@ -38,7 +38,7 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
 
     private static final int SETS = 2;
 
-    /** Modes with a single source port, so that a row can predict it. */
+    /** Returns modes with only one NAT source port, so that tests can predict the port. */
     public static Modes of(int flags) {
         return new Modes(flags, List.of(), 1, 0, 1, 0);
     }
@@ -80,7 +80,7 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
                     .forEach((field, value) -> settings.writeInt(0, field.offset(), value));
             for (int word = 0;
                     word < NodeAbi.Settings.NO_VIPS.count();
-                    word++) { // clears the VIP filter, which lacks the source addresses
+                    word++) { // clear the VIP filter, because it does not cover the NAT source addresses
                 settings.writeInt(0, NodeAbi.Settings.NO_VIPS.offset() + 4L * word, 0);
             }
             List.of(MapShape.SERVICES, MapShape.RANGES).forEach(name -> listeners(objects.map(name), numbers, arena));

@@ -8,7 +8,10 @@ import static io.weir.packet.Transport.ACK;
 import java.util.List;
 import java.util.Map;
 
-/** Rows about TCP options on spliced flows: neither end may be offered an option that the other end declines. */
+/**
+ * Test cases for TCP options on SNI connections, where the data path does a separate handshake with each end. Neither
+ * end may be offered an option that the other end declines.
+ */
 final class OfferRows {
 
     /** The options in the SYN-ACK that Linux sends with a SYN cookie, if the SYN had no timestamps. */

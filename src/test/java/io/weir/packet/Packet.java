@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A packet by its fields. {@link #frame} writes it as bytes, with all checksums.
+ * A packet, described by its header fields. {@link #frame} serializes it and computes all checksums.
  *
- * @param tags VLAN ids, outermost first
- * @param hops TTL or hop limit
- * @param options IPv4 options, a multiple of 4 bytes
- * @param extensions IPv6 extension headers, in order
+ * @param tags the VLAN IDs, outermost first
+ * @param hops the TTL or hop limit
+ * @param options the IPv4 options, whose length is a multiple of 4 bytes
+ * @param extensions the IPv6 extension headers, in order
  * @param piece the fragment's position in the datagram; empty for a whole datagram
  */
 public record Packet(
@@ -45,11 +45,11 @@ public record Packet(
     /**
      * An IPv6 extension header.
      *
-     * @param body the bytes after next header and length; with these two, a multiple of 8 bytes
+     * @param body the bytes after the next header and length fields; its length plus 2 must be a multiple of 8
      */
     public record Extension(int type, byte[] body) {}
 
-    /** @param offset in bytes */
+    /** The offset of a fragment in bytes, and its "more fragments" flag. */
     public record Piece(int offset, boolean more) {}
 
     /** A packet between two roles, as it arrives at the load balancer. */
@@ -160,12 +160,12 @@ public record Packet(
         return outOf(role.address(family()), role.port());
     }
 
-    /** The packet as a router forwards it to the MAC of a role on this side. */
+    /** Returns the packet as a router would forward it out of the interface {@code out} towards {@code next}. */
     public Packet routed(Side out, Role next) {
         return with(next.nextHop().mac(), out.mac()).withHops(hops - 1);
     }
 
-    /** The datagram in fragments with at most this many bytes of payload, a multiple of 8. */
+    /** Splits the datagram into fragments with at most this many payload bytes, which must be a multiple of 8. */
     public List<Packet> pieces(int bytes) {
         byte[] whole = transport.bytes(source, destination);
         List<Packet> pieces = new ArrayList<>();

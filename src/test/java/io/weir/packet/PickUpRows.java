@@ -15,7 +15,7 @@ import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;
 import java.util.List;
 
-/** Rows about connections that the data path first sees after their handshake, or when one end has already closed. */
+/** Test cases for connections that the data path first sees after their handshake, or after one end has closed. */
 final class PickUpRows {
 
     /** Bits of enum flow_flag. */

@@ -30,7 +30,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Random pools and clients against a model of where each new connection may go. */
+/** Tests random pools and clients against a model that predicts the allowed targets of each new connection. */
 @KernelTest
 class PoolModelTest {
 
@@ -174,7 +174,7 @@ class PoolModelTest {
                     .count();
         }
 
-        /** The target that gets the packet. */
+        /** Sends a packet from this client address and port, and returns the target that receives it. */
         private Optional<Role> request(IpAddress client, int port, Packet packet) {
             Packet sent = packet.outOf(client, port);
             DataPath.Passage passage = story.path().pass(story.hook(), Side.CLIENTS, sent.frame(), 0);

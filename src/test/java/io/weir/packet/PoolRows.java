@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Rows about choosing a target: round robin, least connections, access lists and stored persistence. */
+/** Test cases for choosing a target: round robin, least connections, access lists and session persistence. */
 final class PoolRows {
 
     private static final Pooling TURNS = Pooling.of(ServiceAbi.SERVICE_TURNS);

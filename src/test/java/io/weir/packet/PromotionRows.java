@@ -24,8 +24,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Rows about the first local packet of a flow that was replicated from a peer. In these rows, a new flow would go to
- * OTHER_TARGET.
+ * Test cases for the first packet that this node sees of a flow that was replicated from a peer. New flows are
+ * configured to go to OTHER_TARGET, so a test notices if the replicated flow is ignored.
  */
 final class PromotionRows {
 

@@ -26,8 +26,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Rows about guard probes. If the target's socket is gone, a flow with a PROXY header must not forward any packet that
- * could open a new connection there.
+ * Test cases for guard probes, which are empty SYN-ACKs that replace a client's packet if the target may have closed
+ * its socket. The original packet could otherwise open a connection at the target without a PROXY header.
  */
 final class ProxyGuardRows {
 

@@ -25,7 +25,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The header of the PROXY protocol, in both kinds of NAT. */
+/** Test cases for inserting the PROXY protocol header, in NAT and in full NAT. */
 final class ProxyProtocolRows {
 
     private static final Modes V1 = Modes.of(ServiceAbi.SERVICE_PROXY_V1);
@@ -37,7 +37,7 @@ final class ProxyProtocolRows {
 
     private ProxyProtocolRows() {}
 
-    /** One connection of CLIENT in NAT, whose target must get this header. */
+    /** A connection from CLIENT in NAT mode, with the PROXY header that its target must receive. */
     record Headed(Story story, byte[] header) {
 
         static Headed v2(Story story) {

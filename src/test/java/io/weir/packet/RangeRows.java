@@ -29,7 +29,10 @@ import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Optional;
 
-/** Rows about a listener on the ports 10000 to 10100 of OTHER_VIP. OPEN_TARGET gets the port that the client asked for. */
+/**
+ * Test cases for a listener on the ports 10000 to 10100 of OTHER_VIP. OPEN_TARGET has no port of its own, so the
+ * destination port is left unchanged.
+ */
 final class RangeRows {
 
     private static final int FIRST = 10000;

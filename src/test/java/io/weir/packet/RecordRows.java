@@ -20,7 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Rows about the data that is reported to user space: per-flow totals and events. */
+/** Test cases for the data that is reported to user space: per-flow totals and events. */
 final class RecordRows {
 
     private RecordRows() {}

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Rows about packets that the data path ignores or drops. */
+/** Test cases for packets that the data path ignores or drops. */
 final class RefusalRows {
 
     private static final int GRE = 47;
@@ -153,7 +153,7 @@ final class RefusalRows {
                 Row.of("headers that end too early pass", story -> {
                             byte[] whole = story.syn(CLIENT, VIP).frame();
                             int network = story.v4() ? 20 : 40;
-                            // These lengths include the IP header, because the kernel passes no shorter packet to a TC
+                            // Keep at least the IP header, because the kernel does not pass shorter packets to a TC
                             // program.
                             for (int length : new int[] {14 + network, 14 + network + 19, whole.length - 1}) {
                                 truncated(story, Arrays.copyOf(whole, length));
@@ -169,10 +169,13 @@ final class RefusalRows {
                             truncated(story, patched(syn, transport + 12, 0x40)); // a TCP header of 16 bytes
                             truncated(
                                     story, patched(story.udp(CLIENT, VIP), transport + 5, 7)); // a datagram of 7 bytes
-                            truncated(story, patched(syn, network + (story.v4() ? 2 : 4), 1)); // longer than the frame
+                            truncated(
+                                    story,
+                                    patched(syn, network + (story.v4() ? 2 : 4), 1)); // IP length beyond the frame
                             if (story.v4()) {
                                 truncated(story, patched(syn, network, 0x44)); // an IP header of 16 bytes
-                                truncated(story, patched(syn, network + 3, 19)); // shorter than its own header
+                                truncated(
+                                        story, patched(syn, network + 3, 19)); // a total length below the header length
                             }
                         })
                         .everywhere()

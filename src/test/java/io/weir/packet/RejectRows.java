@@ -23,7 +23,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** Rows about rejecting clients when no target is available. */
+/** Test cases for rejecting clients when no target is available. */
 final class RejectRows {
 
     private static final int ICMP_ERRORS_AT_ONCE = 1000;
@@ -200,7 +200,7 @@ final class RejectRows {
         return asked.family() == Family.V4 ? error(asked, 3, 3, 0) : error(asked, 1, 4, 0);
     }
 
-    /** An ICMP error of this host. */
+    /** Builds the ICMP error that the load balancer is expected to send in response to a packet. */
     static byte[] error(Packet asked, int type, int code, int rest) {
         boolean v4 = asked.family() == Family.V4;
         byte[] quoted = asked.network();
@@ -208,7 +208,7 @@ final class RejectRows {
         Transport error = new Transport.Icmp(
                 asked.family(), type, code, rest, Arrays.copyOf(quoted, Math.min(quoted.length, most)));
         byte[] frame = answer(asked, error).frame();
-        if (v4) { // with the IP precedence "network control"
+        if (v4) { // IPv4 errors have the TOS byte 0xc0
             frame[15] = (byte) 0xc0;
             frame[24] = 0;
             frame[25] = 0;

@@ -17,7 +17,7 @@ import io.weir.packet.Transport.Tcp;
 import java.util.HexFormat;
 import java.util.List;
 
-/** Rows about SYNs that go to another target after a refusal or silence. */
+/** Test cases for retrying a SYN at another target when the first target refuses it or does not answer. */
 final class RetryRows {
 
     private static final byte[] OPTIONS = HexFormat.of().parseHex("020405b40402080a000000070000000001030307");

@@ -3,7 +3,7 @@ package io.weir.packet;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 
-/** The hosts in the rows, each with an address of both families, a port, a MAC and a place in the network. */
+/** The hosts in the packet tests. Each has an IPv4 and an IPv6 address, a port, a MAC address and an interface. */
 public enum Role {
     CLIENT("192.0.2.10", "2001:db8:c::10", 40000, Side.CLIENTS),
     OTHER_CLIENT("192.0.2.11", "2001:db8:c::11", 40000, Side.CLIENTS),
@@ -77,7 +77,7 @@ public enum Role {
         return new Mac(0x020000000a00L + ordinal());
     }
 
-    /** The role whose MAC is the next hop. */
+    /** Returns the next hop towards this host, which is either the router or the host itself. */
     public Role nextHop() {
         return this == FAR_CLIENT ? ROUTER : this;
     }

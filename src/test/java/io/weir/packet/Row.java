@@ -7,12 +7,12 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A table-driven test of the data path: a description, and the packets that prove it.
+ * One case ("row") of the table-driven packet tests: a description, and the packets that prove it.
  *
- * @param sentence what the row proves
- * @param families the address families to run it for
- * @param hooks the hooks to run it at; for {@link Hook#EGRESS}, the clients' packets arrive at ingress
- * @param reasons exactly the reasons that the data path must count at this hook
+ * @param sentence the behavior that the case proves
+ * @param families the address families for which the case runs
+ * @param hooks the BPF hooks at which the case runs; for {@link Hook#EGRESS}, client packets arrive at ingress
+ * @param reasons the exact set of reason codes that the data path must count at the hook under test
  * @param room the capacity of the flow tables
  * @param story the packets and their expected results
  */
@@ -21,7 +21,7 @@ public record Row(
 
     public static final int ROOMY = 1000;
 
-    /** A row for both families, at XDP and TC ingress. */
+    /** Creates a test case that runs for IPv4 and IPv6, at XDP and at TC ingress. */
     public static Row of(String sentence, Consumer<Story> story) {
         return new Row(
                 sentence,
@@ -48,7 +48,7 @@ public record Row(
         return new Row(sentence, EnumSet.of(family), hooks, reasons, room, story);
     }
 
-    /** The row with flow tables for one connection. */
+    /** Returns a copy whose flow tables have room for only one connection. */
     public Row cramped() {
         return new Row(sentence, families, hooks, reasons, 1, story);
     }

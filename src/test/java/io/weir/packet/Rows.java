@@ -3,7 +3,7 @@ package io.weir.packet;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** All rows, by subject. */
+/** Collects all cases of the table-driven packet tests, grouped by subject. */
 final class Rows {
 
     private Rows() {}

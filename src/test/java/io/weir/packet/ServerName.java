@@ -15,7 +15,7 @@ final class ServerName {
 
     private ServerName() {}
 
-    /** @param stream a client's first bytes, which may end right after the name */
+    /** Extracts the SNI name from a client's first bytes. The bytes may end right after the name. */
     static Optional<String> in(byte[] stream) {
         ByteBuffer hello = ByteBuffer.wrap(handshake(stream));
         try {

@@ -54,7 +54,7 @@ public record Setup(
 
     public static final int ESTABLISHED_SECONDS = 300;
     public static final int UDP_SECONDS = 60;
-    /** How long idle flows are remembered while the table has room. */
+    /** How long an idle flow is kept while the flow table has free space. */
     public static final int TCP_MEMORY_SECONDS = 900;
 
     public static final int UDP_MEMORY_SECONDS = 120;
@@ -69,11 +69,11 @@ public record Setup(
     public static final String OTHER_PROXY_NAME = "other";
 
     /**
-     * A listener.
+     * A listener: the address, ports and protocols on which a proxy accepts connections.
      *
      * @param port the port, or the first port of a range
      * @param lastPort the last port of the range; equals {@code port} for a single port
-     * @param address the VIP; without one, the listener accepts any address on its side
+     * @param address the VIP; without one, the listener accepts any address on its interface
      * @param pickUp whether the listener accepts connections whose handshake it has not seen
      * @param rejects whether clients are rejected when no target is available
      */
@@ -122,9 +122,7 @@ public record Setup(
     /** Identifies the targets of one group in one address family. */
     public record Slice(int group, Family family) {}
 
-    /**
-     * The default: proxy 5 listens on the VIP and on any address of the clients' side. Its only target in each family is TARGET.
-     */
+    /** Returns the default: proxy 5 sends to TARGET, and listens on the VIP and on the clients' interface. */
     public static Setup usual() {
         List<Listener> listeners = new ArrayList<>();
         for (Family family : Family.values()) {
@@ -343,7 +341,7 @@ public record Setup(
                 names);
     }
 
-    /** @param keepsDatagrams whether the targets keep their existing UDP flows */
+    /** Stops new connections to these targets. With {@code keepsDatagrams}, they keep their existing UDP flows. */
     public Setup withholding(boolean keepsDatagrams, Role... targets) {
         Map<Integer, Boolean> out = new HashMap<>();
         for (Role target : targets) {
@@ -389,8 +387,8 @@ public record Setup(
     }
 
     /**
-     * The targets of a group and family that accept new connections if {@code taking}; otherwise the targets that only
-     * keep their UDP flows.
+     * Returns targets of one group and address family. If {@code taking} is true, these are the targets that accept new
+     * connections. Otherwise they are the targets that only keep their existing UDP flows.
      */
     public List<Integer> members(Slice slice, boolean taking) {
         return Arrays.stream(Role.values())

@@ -27,7 +27,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Packets promote replicated flows while the node concurrently adds, removes and claims the same flows. */
+/**
+ * Tests a race on flows that were replicated from a peer. Packets turn them into local flows while the node's process
+ * adds, removes and takes over the same flows.
+ */
 @KernelTest
 class ShadowRaceTest {
 

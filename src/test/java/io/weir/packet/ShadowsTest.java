@@ -90,7 +90,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_handover_changes_only_the_owner_of_a_replicated_flow_or_has_no_effect(Family family) {
+    void a_handover_between_peers_changes_only_the_owner_of_a_replicated_flow(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord flow = flow(story, CLIENT, VIP, TARGET);
             shadows.put(PEER, List.of(flow));
@@ -109,14 +109,14 @@ class ShadowsTest extends SurroundedTest {
                     .isEqualTo(PeerFlows.AGE.plusSeconds(3).toSeconds());
             Packet data = story.tcp(CLIENT, VIP, ACK);
             story.client(data).promoting(TARGET).sent(story.forwarded(data));
-            shadows.handOver(OTHER_PEER, PEER, List.of(flow)); // it has become a flow of this node
+            shadows.handOver(OTHER_PEER, PEER, List.of(flow)); // no effect, because the flow is local now
             assertThat(shadows.size()).isZero();
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_with_the_same_ports_and_target_but_another_sequence_offset_is_a_different_connection(Family family) {
+    void a_flow_with_a_different_sequence_offset_is_treated_as_a_different_connection(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord plain = flow(story, CLIENT, VIP, TARGET);
             FlowRecord first = plain.withSplice(Optional.of(new Flow.Splice(0, 8)));
@@ -139,7 +139,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_with_a_more_recent_local_packet_stays_owned_by_this_node(Family family) {
+    void a_flow_stays_local_if_its_last_packet_is_newer_than_the_peers_report(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.handshake();
             FlowRecord flow = flow(story, CLIENT, VIP, TARGET);
@@ -229,7 +229,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void flows_claimed_from_a_dead_peer_get_their_full_timeout(Family family) {
+    void flows_inherited_from_a_dead_peer_get_their_full_timeout(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.node(Setup::withEvents);
             shadows.put(
@@ -258,7 +258,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_is_not_claimed_if_it_is_already_local_or_the_table_is_full(Family family) {
+    void a_flow_is_not_taken_over_if_it_is_already_local_or_the_table_is_full(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             shadows.put(PEER, List.of(flow(story, OTHER_CLIENT, VIP, TARGET)));
             story.node(setup -> setup.withFull(0));

@@ -18,7 +18,7 @@ import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;
 import java.util.List;
 
-/** Rows about a client that uses one port for connections to several VIPs whose groups have the same targets. */
+/** Test cases for a client that connects from one port to several VIPs that have the same targets. */
 final class SharedPortRows {
 
     private SharedPortRows() {}
@@ -141,7 +141,7 @@ final class SharedPortRows {
                                             .sent(story.forwarded(ack));
                                     Packet reset = story.tcp(OTHER_CLIENT, VIP, RST);
                                     story.client(reset)
-                                            // frees a slot that precedes the connection's slot in the bucket
+                                            // The RST frees a slot that precedes CLIENT's slot in the bucket.
                                             .sent(story.forwarded(reset));
                                     story.client(story.tcp(CLIENT, OTHER_VIP, ACK))
                                             .dropped(Reason.REPLY_TAKEN);

@@ -4,18 +4,18 @@ package io.weir.packet;
 public enum Side {
     /** The loopback interface of the namespace. */
     LOOPBACK("lo", 0),
-    /** Leads to the clients; 192.0.2.0/24. */
+    /** The interface to the clients in 192.0.2.0/24. */
     CLIENTS("clients0", 1500),
-    /** Leads to the targets; 10.0.0.0/24. */
+    /** The interface to the targets in 10.0.0.0/24. */
     SERVERS("servers0", 1500),
-    /** Leads to a target and has a small MTU; 10.0.1.0/24. */
+    /** The interface to 10.0.1.0/24, which has a target. Its MTU is small. */
     NARROW("narrow0", 1400),
     /**
-     * Leads to a target; 10.0.2.0/24. It is a virtual interface on top of another one, like a VLAN, and accepts no
+     * The interface to 10.0.2.0/24, which has a target. It is stacked on another interface, like a VLAN, and accepts no
      * redirected XDP frames.
      */
     UNLINKED("unlinked0", 1500),
-    /** Packets from this interface are not forwarded, and the data path is not attached to it; 10.0.3.0/24. */
+    /** The interface to 10.0.3.0/24. It has IP forwarding disabled, and the data path is not attached to it. */
     QUIET("quiet0", 1500);
 
     private final String device;

@@ -71,8 +71,7 @@ class SourcePortModelTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_reply_reaches_only_the_client_that_owns_its_source_port_and_open_connections_keep_their_ports(
-            Family family) {
+    void a_nat_source_port_belongs_to_one_connection_until_that_connection_closes(Family family) {
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
                 try (DataPath path = new DataPath(surroundings, STEPS)) {
@@ -238,7 +237,10 @@ class SourcePortModelTest {
             }
         }
 
-        /** Reports a peer's connection, which takes the source port unless an established connection has it. */
+        /**
+         * Replicates a peer's connection. It gets the source port unless an established connection already uses the
+         * port.
+         */
         void report(Client client, int port) {
             boolean isTaken = holders.containsKey(port) && holders.get(port).stage == Stage.ESTABLISHED;
             assertThat(path.shadows()
@@ -252,8 +254,8 @@ class SourcePortModelTest {
         }
 
         /**
-         * Advances the time, but so little that no later packet can undo a reset, and no handshake times out within a
-         * history.
+         * Advances the time slightly. The total must stay so small that no handshake times out, and no later packet can
+         * reopen a connection that was reset.
          */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Two processors open and close connections that compete for the same few source ports. */
+/** Tests two CPUs that concurrently open and close connections, competing for a few NAT source ports. */
 @KernelTest
 class SourcePortRaceTest {
 

@@ -26,10 +26,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Rows about which source port a new connection gets, and which flow loses that port. */
+/** Test cases for allocating NAT source ports, including taking a port away from another flow. */
 final class SourcePortRows {
 
-    /** An MSS, a NOP that puts the rest at an odd offset, a timestamp, and a NOP. */
+    /** TCP options: an MSS, a NOP, a timestamp and another NOP. The first NOP puts the timestamp at an odd offset. */
     private static final byte[] OPTIONS = HexFormat.of().parseHex("020405b401080a112233440000000001");
 
     private static final byte[] WITHOUT_TIMESTAMP = HexFormat.of().parseHex("020405b4" + "01".repeat(12));
@@ -188,8 +188,9 @@ final class SourcePortRows {
                                             .completes();
                                     closedByTarget(low, 0x1000_0000);
                                     closedByTarget(high, 0x9000_0000);
+                                    // The closed ports are not reused yet: a final ACK may be in flight.
                                     story.client(any.of(FAR_CLIENT).syn())
-                                            .dropped(Reason.NO_SOURCE_PORT); // a final ACK may still be in flight
+                                            .dropped(Reason.NO_SOURCE_PORT);
                                     story.later(1);
                                     for (Translated resting : List.of(high, low)) {
                                         Translated next = resting.of(FAR_CLIENT).fromPort(resting.port());

@@ -63,7 +63,7 @@ final class SpareObjects {
                         arena.allocate((long) entries * map.valueSize(), 8),
                         entries);
             }
-            // the map holds a program or another map; its only key exists even if the slot is empty
+            // A map that holds a program or another map always lists its one key, so delete that key only once.
         } else if (entries == 1) {
             try (Arena arena = Arena.ofConfined()) {
                 map.delete(Installation.number(0, arena));

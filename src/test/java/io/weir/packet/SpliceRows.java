@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Rows about the translation between the two ends of a spliced flow, in each state of its record. */
+/**
+ * Test cases for SNI connections after both handshakes, when the data path translates sequence numbers between client
+ * and target. They cover each state of the flow record.
+ */
 final class SpliceRows {
 
     private SpliceRows() {}

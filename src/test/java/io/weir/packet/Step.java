@@ -16,7 +16,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Checks the result of one packet. Declare the expected counters first, then the expected verdict. */
+/**
+ * Checks the result of one packet. A test first declares the expected counter changes, and then the expected action.
+ */
 public final class Step {
 
     private final Family family;
@@ -41,7 +43,7 @@ public final class Step {
         this.done = done;
     }
 
-    /** Expects that a counter of the target increases by one. Expected changes that add up to zero are dropped. */
+    /** Expects one counter of the target to increase by one. Expected changes that cancel out are ignored. */
     public Step counting(Role target, Count count) {
         return counting(target, count, 1);
     }
@@ -52,7 +54,7 @@ public final class Step {
         return this;
     }
 
-    /** Later expectations refer to the targets of this address family. */
+    /** Makes the following expectations apply to the targets of this address family. */
     Step withTargetsOf(Family other) {
         targetFamily = Optional.of(other);
         return this;
@@ -63,7 +65,7 @@ public final class Step {
         return counting(Role.TARGET, count);
     }
 
-    /** Expects that a reason is counted although the packet is sent. */
+    /** Expects the counter of this reason code to increase, in addition to the expected action. */
     public Step noting(Reason reason) {
         reasons.merge(reason, 1L, Long::sum);
         return this;
@@ -86,24 +88,24 @@ public final class Step {
         return noting(Reason.PROMOTED).counting(target, Count.ACTIVE);
     }
 
-    /** Expects the end of a flow. */
+    /** Expects the target's number of active flows to decrease by one. */
     public Step ending(Role target) {
         return counting(target, Count.ACTIVE, -1);
     }
 
-    /** The packet had wrong checksums, and they must stay wrong by the same difference. */
+    /** Declares that the input had wrong checksums. The output's checksums must then be off by the same amount. */
     public Step withWrongChecksums() {
         checksumsWrong = true;
         return this;
     }
 
-    /** The packet was sent without the kernel's stack. */
+    /** Expects the program to send this packet directly, bypassing the kernel's stack. */
     public void sent(Packet expected) {
         countPacket(expected);
         check(Hook.Verdict.SENT, expected.frame());
     }
 
-    /** The packet was sent to a target with its addresses unchanged, as this frame. */
+    /** Expects the packet to be sent to the target as the frame {@code expected}, without address translation. */
     void sentTo(Role target, Packet packet, byte[] expected) {
         if (!(packet.transport() instanceof Transport.Icmp)) {
             counting(target, Count.PACKETS_FORWARD).counting(target, Count.BYTES_FORWARD, packet.network().length);
@@ -115,26 +117,26 @@ public final class Step {
         return outcome.frame();
     }
 
-    /** Expects that the packet was queued unchanged. */
+    /** Expects the fragment to be queued unchanged until the first fragment of its datagram arrives. */
     public void waiting() {
         noting(Reason.FRAGMENT_EARLY);
         check(Hook.Verdict.SENT, frame);
     }
 
-    /** The packet was translated and passed to the kernel's stack, for this reason. */
+    /** Expects the packet to be translated and passed to the kernel's stack, with this reason code. */
     public void rewritten(Reason reason, Packet expected) {
         noting(reason);
         countPacket(expected);
         check(Hook.Verdict.PASSED, expected.frame());
     }
 
-    /** The packet was translated and sent by the kernel's stack, which is the only possibility at egress. */
+    /** Expects the packet to be translated and left for the kernel's stack to send, as is always the case at egress. */
     public void translated(Packet expected) {
         countPacket(expected);
         check(Hook.Verdict.PASSED, expected.frame());
     }
 
-    /** The packet was passed on unchanged, for this reason. */
+    /** Expects the packet to be passed to the kernel's stack unchanged, with this reason code. */
     public void passed(Reason reason) {
         noting(reason);
         check(Hook.Verdict.PASSED, frame);
@@ -145,7 +147,7 @@ public final class Step {
         assertVerdictAndCounters(Hook.Verdict.DROPPED);
     }
 
-    /** The packet was dropped, and this frame is sent in its place. */
+    /** Expects the packet to be rejected, with this frame as the answer. */
     public void rejected(byte[] answer) {
         answered(Reason.REJECTED, answer);
     }
@@ -156,19 +158,19 @@ public final class Step {
         check(Hook.Verdict.SENT, answer);
     }
 
-    /** Expects that a hello is counted. */
+    /** Expects a TLS ClientHello to be counted with this outcome. */
     Step reading(Hellos.Outcome hello) {
         hellos.add(hello);
         return this;
     }
 
-    /** Expects that these segments are injected at the clients' interface. */
+    /** Expects the data path to inject these segments at the clients' interface. */
     Step feeding(List<Packet> segments) {
         fed = segments;
         return this;
     }
 
-    /** The sequence number of the resulting segment. Rows need it because they cannot predict a SYN cookie. */
+    /** Returns the sequence number of the segment that was sent, because tests cannot predict a SYN cookie. */
     int sequence() {
         return Transport.Tcp.in(outcome.frame()).sequence();
     }
@@ -209,7 +211,7 @@ public final class Step {
         assertFrames(effects.fed(), fed);
     }
 
-    /** Each translated packet is counted for its target, except ICMP errors. */
+    /** Adds the packet to the expected traffic counters of its target. ICMP errors are not counted. */
     private void countPacket(Packet expected) {
         if (expected.transport() instanceof Transport.Icmp) {
             return;
@@ -230,15 +232,15 @@ public final class Step {
     }
 
     /**
-     * The source address before translation. Translation changes no lengths, so its offset is the same as in the
-     * expected packet.
+     * Returns the source address of the input frame. Translation does not change any header length, so the address has
+     * the same offset as in the expected packet.
      */
     private IpAddress arrivedFrom(Packet expected) {
         int at = 14 + 4 * expected.tags().size() + (family == Family.V4 ? 12 : 8);
         return IpAddress.ofBytes(Arrays.copyOfRange(frame, at, at + family.bits() / 8));
     }
 
-    /** The source port of the TCP or UDP packet that was sent, for rows that cannot predict it. */
+    /** Returns the source port of the TCP or UDP packet that was sent, for tests that cannot predict the port. */
     int sourcePort() {
         return ByteBuffer.wrap(outcome.frame()).getChar(family == Family.V4 ? 34 : 54);
     }

@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/** Runs the steps of a row. After each packet, the row states the expected result, including everything that is counted. */
+/**
+ * Sends the packets of one test case through the data path. After each packet, the test case must state the expected
+ * result, including all counter changes.
+ */
 public final class Story {
 
     /** The first sequence numbers of both ends. */
@@ -62,7 +65,7 @@ public final class Story {
         path.install(setup);
     }
 
-    /** Gives all listeners these modes. */
+    /** Sets the forwarding modes of all listeners. */
     void forwardBy(Modes modes) {
         path.install(setup, modes);
     }
@@ -85,7 +88,9 @@ public final class Story {
         }
     }
 
-    /** Gives the proxy the SNI routes of {@link Tenants}. Each later step must also declare its effects on hellos. */
+    /**
+     * Adds the SNI routes of {@link Tenants}. From then on, each step also checks ClientHello counters and injections.
+     */
     void routeByName() {
         binds = true;
         path.forgetSums(true);
@@ -93,7 +98,7 @@ public final class Story {
         node(Tenants::added);
     }
 
-    /** Advances the time and runs the timer, which must inject exactly these segments. */
+    /** Advances the time and runs the ClientHello timer, which must inject exactly these segments. */
     void ticksAfter(double seconds, Packet... nudges) {
         later(seconds);
         path.hellos().tick();
@@ -148,7 +153,7 @@ public final class Story {
         return at(hook, side, packet.frame());
     }
 
-    /** Sends a packet at the row's own hook, in either direction. */
+    /** Sends a packet at the BPF hook under test, from either side. */
     public Step here(Side side, Packet packet) {
         return at(hook, side, packet.frame());
     }
@@ -157,11 +162,11 @@ public final class Story {
         return at(where, side, frame, 0);
     }
 
-    /** @param segment the GSO segment size, see {@link DataPath#run} */
+    /** Sends a frame at the given hook. {@code segment} is the GSO segment size, or 0 for none. */
     public Step at(Hook where, Side side, byte[] frame, int segment) {
         finish();
         DataPath.Outcome outcome = path.run(where, side, frame, segment);
-        if (binds) { // cookies depend on the time, so any checksum value can occur
+        if (binds) { // SYN cookies depend on the time, so the checksum can happen to be zero
             byte[] usual = Transport.Tcp.withUsualZero(outcome.frame());
             outcome = new DataPath.Outcome(outcome.verdict(), usual, outcome.changed());
         }
@@ -250,7 +255,7 @@ public final class Story {
         carriedByPeer(Role.CLIENT, Role.VIP, Role.TARGET, protocol);
     }
 
-    /** The direction of a confirmed flow for packets between two roles. */
+    /** Returns the flow table entry that matches packets from one host to another, if the flow is established. */
     public Optional<Tables.Flow> flow(Role from, Role to, int protocol) {
         return Optional.ofNullable(path.tables().read().flows().get(key(from, to, protocol)));
     }
@@ -263,12 +268,12 @@ public final class Story {
         return new Tables.Key(from.address(family), from.port(), to.address(family), to.port(), protocol);
     }
 
-    /** Checks that the row has stated the result of the last packet. */
+    /** Checks that the test case has stated the expected result of its last packet. */
     void finish() {
         assertThat(open).as("a packet whose fate is not said").isNull();
     }
 
-    /** The reasons that were counted at the row's own hook. */
+    /** Returns the reason codes that were counted at the BPF hook under test. */
     Set<Reason> seen() {
         return seen;
     }

@@ -5,12 +5,12 @@ import io.weir.model.IpAddress.Family;
 import java.util.Map;
 
 /**
- * The content of the data path's tables. Times are given as ages, so that two states can be compared.
+ * A snapshot of the data path's tables. Timestamps are converted to ages, so that two snapshots can be compared.
  *
- * @param flows both directions of confirmed flows
- * @param halfOpen half-open flows by client, VIP and protocol
+ * @param flows the established flows, with one entry for each direction
+ * @param halfOpen the half-open flows by client, VIP and protocol
  * @param totals the packets and bytes of each direction of a flow
- * @param shadows flows replicated from peers, by the key of the client's packets
+ * @param shadows the flows replicated from peers, by the key of the client's packets
  */
 public record Tables(
         Map<Key, Flow> flows,
@@ -48,12 +48,12 @@ public record Tables(
     /**
      * One direction of a flow.
      *
-     * @param address the address that translation writes
-     * @param reply whether it goes from the target to the client
-     * @param proxy known only for the forward direction
-     * @param flags those of enum flow_flag
-     * @param idle seconds since the last packet that updated the entry
-     * @param age seconds since the handshake
+     * @param address the address that NAT writes into the packets
+     * @param reply whether this direction goes from the target to the client
+     * @param proxy the proxy's ID, which is known only for the direction from the client
+     * @param flags the bits of {@code enum flow_flag}
+     * @param idle the seconds since the last packet that updated the entry
+     * @param age the seconds since the handshake
      */
     public record Flow(
             IpAddress address,
@@ -66,12 +66,12 @@ public record Tables(
             int idle,
             int age) {}
 
-    /** @param acknowledgment the number that the client must acknowledge, once the target has answered */
+    /** A flow in its handshake. Once the target has answered, the client must acknowledge {@code acknowledgment}. */
     public record HalfOpen(State state, int target, int proxy, int acknowledgment, int idle) {}
 
     public record Totals(long packets, long bytes) {}
 
-    /** @param age seconds since the peer confirmed it */
+    /** A flow replicated from a peer. {@code age} is the number of seconds since the flow was established there. */
     public record Shadow(IpAddress target, int targetPort, int proxy, int age) {}
 
     public record PieceKey(IpAddress source, IpAddress destination, int identification, int protocol) {}

@@ -13,7 +13,10 @@ import java.util.Locale;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
-/** The SNI routes of the tests. {@link #NAME} goes to TARGET, its siblings to THIRD_TARGET, and the default is OTHER_TARGET. */
+/**
+ * The SNI routes of the packet tests. {@link #NAME} is routed to TARGET, other names in its domain to THIRD_TARGET, and
+ * everything else to OTHER_TARGET.
+ */
 final class Tenants {
 
     static final String NAME = "shop.example.com";
@@ -48,8 +51,8 @@ final class Tenants {
     }
 
     /**
-     * Creates a row with these routes, in which the data path answers with a SYN cookie and consumes the client's
-     * packets.
+     * Creates a test case with these SNI routes. It expects the reason codes for a SYN cookie and for a buffered client
+     * packet, plus {@code others}.
      */
     static Row row(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
         return Row.of(sentence, story -> {
@@ -62,8 +65,8 @@ final class Tenants {
     }
 
     /**
-     * Like {@link #row}, plus a second row with the target's packets at egress, where the other reasons must be counted
-     * too.
+     * Like {@link #row}, but adds a second test case in which the target's packets pass TC egress. Both cases expect
+     * the reason codes in {@code others}.
      */
     static List<Row> everywhere(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
         return List.of(

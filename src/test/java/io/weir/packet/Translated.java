@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A connection of a row whose source is translated.
+ * A test connection whose source address and port are translated.
  *
  * @param source the host whose address the target sees
  */
@@ -93,13 +93,13 @@ record Translated(Story story, Role client, int clientPort, Role vip, Role targe
         story.client(syn()).counting(target, Count.SYNS).sent(forwarded(syn()));
     }
 
-    /** The RST with which a client answers the challenge in this frame. */
+    /** Returns the RST with which a real client answers the challenge ACK in this frame, proving its address. */
     Packet proof(byte[] challenge) {
         return syn().with(new Tcp(
                 clientPort, vip.port(), RST, Tcp.in(challenge).acknowledgment(), 0, new byte[0], new byte[0]));
     }
 
-    /** Sends a SYN that must get a challenge, and returns the RST that answers it. */
+    /** Sends a SYN and expects a challenge ACK, which tests the source address. Returns the client's answering RST. */
     Packet challenged() {
         Step step = story.client(syn());
         Tcp challenge = new Tcp(vip.port(), clientPort, ACK, 0, step.acknowledgment(), 0, new byte[0], new byte[0]);

@@ -22,7 +22,7 @@ public sealed interface Transport {
     /** The protocol number in the IP header. */
     int protocol();
 
-    /** The bytes, with the checksum for these addresses. */
+    /** Serializes the payload. The addresses are needed for the checksum's pseudo header. */
     byte[] bytes(IpAddress source, IpAddress destination);
 
     /** A copy with another source port; unchanged if the protocol has no ports. */
@@ -123,7 +123,7 @@ public sealed interface Transport {
         }
     }
 
-    /** @param checked whether it carries a checksum */
+    /** A UDP datagram. If {@code checked} is false, it has no checksum. */
     record Udp(int sourcePort, int destinationPort, boolean checked, byte[] data) implements Transport {
 
         public Udp withData(byte[] other) {
@@ -162,9 +162,9 @@ public sealed interface Transport {
     }
 
     /**
-     * An ICMP message of either version.
+     * An ICMP or ICMPv6 message.
      *
-     * @param rest the second word of the header: the MTU, or unused
+     * @param rest the second 32-bit word of the header, which holds the MTU or is unused
      */
     record Icmp(Family family, int type, int code, int rest, byte[] body) implements Transport {
 

@@ -13,7 +13,7 @@ import io.weir.model.IpAddress.Family;
 import io.weir.packet.Tables.State;
 import java.util.List;
 
-/** Rows about UDP flows, and about the special values of UDP checksums. */
+/** Test cases for UDP flows, and for the special values of UDP checksums. */
 final class UdpRows {
 
     private UdpRows() {}

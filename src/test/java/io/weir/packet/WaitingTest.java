@@ -69,7 +69,7 @@ class WaitingTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void fragments_wait_only_once_for_a_first_fragment_that_never_arrives(Family family) {
+    void fragments_are_not_queued_again_after_the_wait_for_their_first_fragment_has_timed_out(Family family) {
         runWithQueue(family, story -> {
             List<Packet> pieces = story.udp(CLIENT, VIP, 1400).pieces(PIECE);
             TestRun.Result waiting = story.path().hand(Hook.INGRESS, Side.CLIENTS, frame(pieces, 1), 0);

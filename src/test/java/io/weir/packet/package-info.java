@@ -1,5 +1,6 @@
 /**
- * Tests the real data path packet by packet. Contains a writer and a parser of frames, a network namespace with routes and
- * neighbours, and a row for each verdict and reason. {@code packet.model} compares random packets with a reference model.
+ * Tests the real BPF programs packet by packet. This package contains a frame writer and parser, a network namespace
+ * with routes and neighbours, and table-driven test cases ("rows") for every action and reason code. {@code
+ * packet.model} compares the programs with a reference model on random packets.
  */
 package io.weir.packet;

@@ -24,11 +24,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Faults that affect files and revisions. Afterwards a node must serve what it served before, or refuse to start and
- * report why.
+ * Injects faults ("accidents") into a node's files and configuration revisions. Afterwards the node must keep its
+ * previous configuration, or refuse to start and report why.
  *
- * <p>Each accident starts by changing the access lists to block one listed client and admit the other. The clients then
- * reveal a node that serves an older configuration, or one without its lists. Each accident ends with all files
+ * <p>Each accident first changes the access lists to block one test client and admit another. These two clients then
+ * detect a node that runs an outdated configuration or has lost its access lists. Each accident ends with all files
  * repaired.
  */
 record Accidents(Site site, Traffic traffic, Feature accident) {
@@ -36,8 +36,8 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * The problems that concern the configuration. Other problems may remain from the previous event; the trial checks
-     * those at its end.
+     * The problem codes that concern the configuration. Other problems may be left over from the previous event, so
+     * they are checked only at the end of the scenario.
      */
     private static final Set<String> ALARMS = Set.of(
             "reload_failed",
@@ -167,7 +167,7 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         restart(node -> startOrRefuse(node, file, () -> write(file, text)));
     }
 
-    /** @param damage a shell command, which runs in the state directory of the stopped node */
+    /** Stops a node, runs the shell command {@code damage} in its state directory, and starts the node again. */
     private void loseRevision(String damage) {
         String id = runningRevision().path("id").asText();
         restart(node -> {
@@ -185,8 +185,8 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     }
 
     /**
-     * Applies a faulty change on one node and undoes it on another. The change also removes the named source from the
-     * hosts files.
+     * Applies a bad configuration on one node and rolls it back on another. The bad configuration also removes a host
+     * name from /etc/hosts that a source route of the previous configuration may use.
      */
     private void goBack(Consumer<Node> undo) {
         Configuration good = site.configuration().withNamedSource(false);

@@ -21,8 +21,7 @@ record Address(int net, int host) {
     static final Address DENIED_CLIENT = new Address(18, 10);
 
     /**
-     * The two clients that the access list files name. From the first accident on, one is blocked and the other
-     * admitted.
+     * The two clients in the access list files. Once the files exist, one client is blocked and the other is admitted.
      */
     static final List<Address> LISTED_CLIENTS = List.of(new Address(19, 10), new Address(19, 11));
 

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Real BIRDs on the router and on each node. The router spreads each VIP over the nodes that announce it. */
+/** Runs BIRD on the router and on each node. The router spreads a VIP's traffic over the nodes that announce it. */
 final class Bgp implements Steering {
 
     private static final Duration CONVERGENCE = Duration.ofSeconds(20);

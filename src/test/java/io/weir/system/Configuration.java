@@ -37,16 +37,16 @@ import java.util.stream.Stream;
 /**
  * Writes the configuration file of a scenario.
  *
- * @param lists the access list files, which exist from the first accident on
- * @param hasNamedSource whether each proxy has a source route for a host name; the name resolves only while this is
- *     true
+ * @param lists the access list files; empty until the first file fault is injected (see {@link Accidents})
+ * @param hasNamedSource whether each proxy has a source route that is given by host name; that name is in /etc/hosts
+ *     only while this is true
  */
 record Configuration(Scenario scenario, Version version, Optional<ListFiles> lists, boolean hasNamedSource) {
 
     static final int CLUSTER_PORT = 7946;
     static final int HELLO_TIMEOUT_MS = 2500;
 
-    /** The server that a change removes. */
+    /** The number of the server that {@link Version#SERVER_REMOVED} omits. */
     static final int REMOVED = 1;
 
     /** The address to which the named source resolves. No client has it. */
@@ -104,7 +104,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return text(own);
     }
 
-    /** The configuration that all nodes share, as the text of a revision. */
+    /** Returns the part of the configuration that all nodes share, for submission as a revision. */
     String shared() {
         return text(List.of());
     }
@@ -181,11 +181,12 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                 ":session-persistence {:timeout-sec 300 :group \"%s\" %s}"
                         .formatted(
                                 service.name(), service.has(PERSISTENCE_PREFIX) ? ":prefix-v4 24" : ":prefix-v6 128");
-            // Retries in a burst and the servers' RSTs count as errors, and would open circuits of healthy servers.
+            // The circuit breaker counts SYN retries after a full backlog and RSTs from servers as errors. Services
+            // that cause these need a high threshold, or healthy servers would be taken out of use.
             case CIRCUIT_BREAKER ->
                 ":circuit-breaker {:enabled true :reset-timeout-ms 2000 :min-requests 2 :error-threshold %d}"
                         .formatted(service.has(SMALL_BACKLOG) || service.has(SERVER_RESETS) ? 200 : 2);
-            // The other services name lo among their interfaces.
+            // Services that do not use the :local-clients key list lo among their interfaces instead.
             case CLIENTS_ON_NODES -> usesLocalClientsKey(service) ? ":local-clients true" : "";
             case SOURCE_ADDRESSES ->
                 ":source-addresses "

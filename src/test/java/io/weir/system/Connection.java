@@ -11,7 +11,10 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** One TCP connection or UDP flow: its plan, and what the sockets at both ends have seen. Times are those of {@link History}. */
+/**
+ * One TCP connection or UDP flow: what the test intends to do, and what the sockets at both ends observed. Times are in
+ * seconds since the scenario began.
+ */
 final class Connection {
 
     static final double NEVER = Double.POSITIVE_INFINITY;
@@ -22,9 +25,9 @@ final class Connection {
         CLIENT_RESETS,
         SERVER_CLOSES,
         SERVER_RESETS,
-        /** Exchanges data until it is finished. */
+        /** The connection exchanges data until the test ends it. */
         LONG,
-        /** Sends nothing until it is finished. */
+        /** The connection stays idle until the test ends it. */
         IDLE,
         /** The client sends its FIN, and the server continues to send. */
         HALF_CLOSED,
@@ -53,7 +56,9 @@ final class Connection {
     }
 
     /**
-     * @param port the port of the VIP
+     * Describes the connection that a client is to open.
+     *
+     * @param port the destination port on the VIP
      * @param isBlocked whether an access list denies the client at this time
      */
     record Plan(
@@ -153,7 +158,7 @@ final class Connection {
         try (socket) {
             socket.setSoLinger(true, 0);
         } catch (IOException closed) {
-            // it has ended already
+            // The socket is already closed.
         }
     }
 

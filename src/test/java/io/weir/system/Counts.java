@@ -13,8 +13,8 @@ import java.util.Optional;
 final class Counts {
 
     /**
-     * The time allowed for the counts to match. It includes the endpoint probes of connections that a node has taken
-     * over.
+     * How long to wait for the counts to match. After a failover, a node needs this time to probe the connections that
+     * it took over and find those that have closed.
      */
     private static final Duration SETTLING = Duration.ofSeconds(25);
 
@@ -51,8 +51,8 @@ final class Counts {
                 .count();
         long most = all.stream().mapToLong(one -> mostCounted(site, one)).sum();
         long counted = counts.stream().mapToLong(Long::longValue).sum();
-        // The master alone must count all connections, because its limits and commands depend on that. The counts are
-        // in node order.
+        // With VRRP, the master by itself must count every connection, because its limits and commands rely on its own
+        // counts. The list is indexed by node.
         long countedByActive = site.steering.usesAllNodes() || counts.size() < site.nodes.size()
                 ? counted
                 : counts.get(site.steering.active().index);
@@ -76,7 +76,7 @@ final class Counts {
                         .equals(row.path("target-id").asText());
     }
 
-    /** Whether an open connection must be counted. In direct return, it counts only until the client's FIN. */
+    /** Whether Weir must count this open connection. Direct server return stops counting at the client's FIN. */
     static boolean isCertain(History history, Connection connection) {
         return !history.mayBeLost(connection)
                 && !(connection.plan.service().has(Feature.DSR) && connection.plan.kind() == Kind.HALF_CLOSED);
@@ -86,12 +86,12 @@ final class Counts {
         if (!connection.isOpenAtServer()) {
             return endedUnseen(connection) ? 1 : 0;
         }
-        // The manual allows two nodes to count a connection whose packets pass through both.
+        // If a connection's packets pass through two nodes, both may count it. The manual documents this.
         Service service = connection.plan.service();
         return service.has(Feature.BGP) && service.has(Feature.FULL_NAT) || service.isOnNode(connection.server) ? 2 : 1;
     }
 
-    /** In direct return, Weir does not see a server's RST. */
+    /** Whether the connection ended without Weir noticing. In direct server return, a server's RST bypasses Weir. */
     private static boolean endedUnseen(Connection connection) {
         return connection.plan.service().has(Feature.DSR)
                 && connection.plan.kind() != Kind.UDP

@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 
-/** The client's end of a UDP flow: one question, or questions for about five seconds. It repeats a question as a resolver does. */
+/**
+ * The client of a UDP flow. It sends either one request, or requests for about five seconds. Like a DNS resolver, it
+ * retransmits a request that gets no answer.
+ */
 final class DatagramClient implements Runnable {
 
     private static final int QUESTIONS = 12;

@@ -112,7 +112,7 @@ enum Feature {
         NETWORK,
         SITE,
         EVENT,
-        /** An event that concerns files or revisions. */
+        /** A fault in a node's files or configuration revisions. */
         ACCIDENT,
         MODE,
         FAMILY,
@@ -149,7 +149,7 @@ enum Feature {
         this.keys = keys;
     }
 
-    /** The features without which this one is refused or has no effect. */
+    /** Returns the features that this feature depends on. Without them, Weir rejects it or it has no effect. */
     List<Feature> needs() {
         return switch (this) {
             case THREE_NODES -> List.of(BGP);
@@ -171,16 +171,16 @@ enum Feature {
     /** The features that cannot be combined with this one. Each pair is listed once. */
     private List<Feature> excludes() {
         return switch (this) {
-            // Reasons: routed VIPs are not addresses of the nodes, NAT replies would need marks on the servers, and
-            // each node has its own source addresses.
+            // With BGP, the VIPs are not addresses of the nodes, plain NAT would need connection marks on the servers
+            // to route replies, and each node has its own source addresses.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
-            // Weir refuses the first six with DSR. SERVER_RESETS is excluded because Weir cannot see a server's RST,
-            // and would count that connection for minutes.
+            // Weir rejects the first six of these features in DSR mode. SERVER_RESETS is excluded because a server's
+            // RST bypasses Weir, which would then count the connection as open for minutes.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
-            // A host that has the VIP cannot send to another host with the same VIP.
+            // With two masters, both nodes have the VIP, so neither can send packets for the VIP to the other.
             case TWO_MASTERS -> List.of(SERVERS_ON_NODES, CLIENTS_ON_NODES);
-            // If a server drops the handshake's last ACK after a SYN cookie, each end waits for the other, even without
-            // Weir.
+            // A server with a full backlog may drop the final ACK of a SYN cookie handshake. If the server is to speak
+            // first, both ends then wait forever, even without Weir.
             case SMALL_BACKLOG -> List.of(SERVER_SPEAKS_FIRST);
             case STORED_PERSISTENCE -> List.of(SNI, HASHED_PERSISTENCE);
             // A listener on lo cannot have native XDP.

@@ -9,18 +9,21 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The record of a trial: its connections, its events, and the periods in which special rules from the manual apply. */
+/**
+ * The record of one scenario run: its connections, its events, and the periods in which the manual relaxes or adds
+ * guarantees.
+ */
 final class History {
 
     /**
-     * A period also covers connections opened this many seconds before it. Their handshake may be in progress, or they
-     * may not be replicated yet.
+     * The rule of a period also applies to connections opened up to this many seconds before the period began. Such
+     * connections may still be in their handshake, or not yet replicated.
      */
     private static final double LEAD_SECONDS = 2;
 
     /**
-     * The time after a move for neighbours to receive the announcement, and for a {@code :local} listener to notice the
-     * address.
+     * The time after a VIP move that neighbours need to learn the new MAC address, and that a {@code :local} listener
+     * needs to notice the VIP.
      */
     private static final double TRAIL_SECONDS = 1;
 
@@ -62,7 +65,10 @@ final class History {
                             || connection.wasServed() && connection.served >= from - LEAD_SECONDS);
         }
 
-        /** Weir connects a silent client to a server only after the hello timeout, which is at most the default of 3 s here. */
+        /**
+         * Returns the seconds for which Weir waits for a TLS ClientHello before it connects a silent client to a
+         * server.
+         */
         private static double helloWait(Connection connection) {
             return connection.plan.opening() == Connection.Opening.SILENT ? 3 : 0;
         }
@@ -127,7 +133,7 @@ final class History {
         return periods(rule, connection).anyMatch(period -> period.overlaps(connection));
     }
 
-    /** Whether the product gives no guarantee for a connection. */
+    /** Whether the connection overlapped with an event during which Weir does not guarantee that it survives. */
     boolean mayBeLost(Connection connection) {
         return openedIn(Rule.MOVING, connection)
                 || wasOpenIn(Rule.MAY_BE_LOST, connection)

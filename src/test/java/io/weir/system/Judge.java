@@ -30,7 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Checks the invariants that depend only on the history, without querying a node. */
+/** Checks the invariants that can be verified from the recorded connections and events, without querying a node. */
 record Judge(History history) {
 
     private static final double REPLICATION_SECONDS = 1;
@@ -129,10 +129,10 @@ record Judge(History history) {
     }
 
     /**
-     * Whether a connection has the same server as the client's latest connection, or is allowed to differ. Active nodes
-     * learn of each other's connections with a delay. So a node may not know of connections that started within that
-     * delay before this one. For the same reason, any connection that started within that delay before the latest one
-     * may count as the latest.
+     * Whether a connection respects session persistence: it has the same server as the client's latest connection, or
+     * is allowed to differ. In an active-active cluster, replication takes time, so a node may not know the client's
+     * most recent connections. For the same reason, any connection that started within the replication delay before the
+     * latest connection may count as the latest.
      */
     private boolean follows(List<Connection> earlier, Connection one) {
         double delay = one.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
@@ -154,13 +154,13 @@ record Judge(History history) {
 
     private static boolean isPersistent(Connection one) {
         Service service = one.plan.service();
-        // Listed clients first connect in the middle of the traffic, and a client's first connections may go to
-        // different servers if they overlap.
+        // Skip the clients from the access list files. Their first connections may overlap, and can then reach
+        // different servers because no persistence entry exists yet.
         if (Address.LISTED_CLIENTS.contains(one.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }
-        // Stored persistence is not checked for UDP, because a client is stored only once its flow has lasted for a
-        // while.
+        // Table-based persistence is not checked for UDP, because the entry is created only after a flow has lasted for
+        // some time.
         return service.has(HASHED_PERSISTENCE) || service.has(STORED_PERSISTENCE) && one.plan.kind() != Kind.UDP;
     }
 
@@ -178,7 +178,7 @@ record Judge(History history) {
                 .anyMatch(period -> period.to >= before.began && period.from <= after.served);
     }
 
-    /** Whether a client keeps its server while another one fails or returns. */
+    /** Whether the client must keep its server while a different server fails or recovers. */
     static boolean staysWhenOthersFail(Connection one) {
         Service service = one.plan.service();
         return service.has(STORED_PERSISTENCE) && !service.has(BACKUP) && one.plan.kind() != Kind.UDP;

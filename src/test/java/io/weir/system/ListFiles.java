@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A file with an access list for each service. All nodes read the same files.
+ * The access list files, one per service. All nodes read the same files.
  *
  * @param blocked the client from {@link Address#LISTED_CLIENTS} that the lists deny
  */

@@ -72,7 +72,7 @@ final class Network {
         neighbour.run(defaultRoute(scenario.has(GATEWAY) ? gateway() : Address.router(serverNet)));
     }
 
-    /** Joins a shell command for each family. */
+    /** Returns a shell script that runs the command once for IPv4 and once for IPv6. */
     static String inBothFamilies(Function<Family, String> command) {
         return Stream.of(Family.values()).map(command).collect(Collectors.joining("\n", "", "\n"));
     }
@@ -216,7 +216,7 @@ final class Network {
         return net == Address.BACK ? "eth1" : "eth0";
     }
 
-    /** Removes a node's cables. */
+    /** Deletes the links between a node and the switches. */
     void unplug(int node) {
         fabric.run(Stream.of("set %s down", "delete %s")
                 .flatMap(step -> nets().stream().map(net -> "ip link " + step.formatted("lb" + node + "-" + net)))

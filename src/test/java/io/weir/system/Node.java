@@ -40,7 +40,7 @@ final class Node {
     private volatile Host host;
     private volatile boolean isPowered;
 
-    /** @param checkout the built source tree whose program the node runs */
+    /** Creates and powers on a node. It runs the Weir build in the source tree {@code checkout}. */
     Node(int index, Lab lab, Network network, Path checkout) {
         this.index = index;
         this.lab = lab;

@@ -117,7 +117,10 @@ record NodeEvents(Site site, History history) {
                         .isPresent();
     }
 
-    /** Cuts one node off from its peers until it declares one dead. With two masters, the backup attracts the traffic meanwhile. */
+    /**
+     * Blocks the cluster traffic of one node until it declares a peer dead. With {@code twoMasters}, the backup also
+     * takes the VIPs during that time.
+     */
     void split(boolean twoMasters) {
         Node node = site.steering.active();
         history.log("split " + node + " from its peers");

@@ -13,19 +13,22 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Waits until the nodes have removed or restored a server. Failures are tolerated until the nodes report the change, at
- * most until a deadline. The sockets then show whether the report was true.
+ * Waits until the nodes report that a server is out of use or back in use. Failed connections are tolerated until then,
+ * up to a deadline. Later connections show whether the report was true.
  */
 record Pools(Site site) {
 
-    /** Three failed checks take up to ten seconds. */
+    /** The timeout for detecting a failed server. Three failed health checks take up to ten seconds. */
     private static final Duration DETECTION = Duration.ofSeconds(20);
 
     void awaitOut(Service service, int server) {
         awaitNoTarget(service, server, Pools::hasWeight);
     }
 
-    /** An open circuit is not enough here, because it soon sends trial connections to the server again. */
+    /**
+     * Waits until the health checks mark the server unhealthy. An open circuit breaker is not enough, because it soon
+     * sends trial connections to the server again.
+     */
     void awaitUnhealthy(Service service, int server) {
         awaitNoTarget(
                 service,
@@ -49,7 +52,9 @@ record Pools(Site site) {
                         .findFirst()));
     }
 
-    /** Does what the manual asks of an operator after a failure, and waits until the configured weights apply again. */
+    /**
+     * Performs the manual's recovery steps after a server failure, and waits until the configured weights apply again.
+     */
     void restore(Service service) {
         OPERATIONS_SUCCEED.await(
                 DETECTION,

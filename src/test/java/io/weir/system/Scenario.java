@@ -13,10 +13,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a seed chooses.
+ * A test scenario that is generated from a random seed.
  *
- * @param features the network, the site's options and the events
- * @param events in the order in which they happen
+ * @param features the network topology, the cluster-wide options and the events
+ * @param events the events in the order in which they happen
  * @param releasedKeysOnly whether the configuration must be valid for the last release
  */
 record Scenario(
@@ -35,7 +35,7 @@ record Scenario(
             Set<Feature> own = EnumSet.copyOf(features);
             choose(own, Kind.MODE, 1, random);
             choose(own, Kind.FAMILY, 1, random);
-            // Simple services matter too, because one option can hide the fault of another.
+            // Give some services only a few options, because one option can hide a bug in another.
             sprinkle(own, Kind.OPTION, random.nextDouble(0.1, 0.45), random);
             sprinkle(own, Kind.TRAFFIC, 0.6, random);
             services.add(new Service(number, own));
@@ -44,9 +44,9 @@ record Scenario(
     }
 
     /**
-     * Inserts accidents between the events. Accidents use their own random numbers and add no other feature, so the
-     * rest of a seed's scenario is the same with and without them. Scenarios with revisions get more accidents, because
-     * few seeds have revisions.
+     * Inserts file and revision faults ("accidents") between the events. They use a separate random generator and add
+     * no other feature, so they do not change the rest of the scenario. A scenario that uses revisions gets more
+     * accidents, because such scenarios are rare.
      */
     private Scenario withAccidents() {
         Random random = Seed.random(~seed);
@@ -127,7 +127,7 @@ record Scenario(
         return services.getFirst().serverNet();
     }
 
-    /** The server that an event hits, 0 or 1. It does not change when other events are left out. */
+    /** Returns the server, 0 or 1, that an event affects. The choice does not depend on the other events. */
     int victim(Feature event) {
         return choice(event, 2);
     }
@@ -137,7 +137,7 @@ record Scenario(
         return Seed.random(seed + event.ordinal()).nextInt(variants);
     }
 
-    /** The names of the services and of the features that can be left out. */
+    /** Returns the names of the services and features that can be removed to minimize a failing scenario. */
     List<String> parts() {
         return Stream.concat(
                         services.stream().map(Service::name),

@@ -31,9 +31,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * One server of a service. A TCP client sends a TLS hello if it has one, then {@link #OPEN} with its id, and gets the server's
- * number. Further requests are {@link #ECHO} with a length and data, {@link #CLOSE} and {@link #RESET}. A datagram begins with the id,
- * and is returned with the server's number in place of its last byte.
+ * One backend server of a test service.
+ *
+ * <p>A TCP client sends an optional TLS ClientHello, then {@link #OPEN} with its connection ID. The server answers with
+ * its number. Further requests are {@link #ECHO} with a length and data, {@link #CLOSE} and {@link #RESET}.
+ *
+ * <p>A UDP request begins with the connection ID. The server echoes it, with the last byte replaced by its number.
  */
 final class Server implements AutoCloseable {
 
@@ -122,7 +125,7 @@ final class Server implements AutoCloseable {
                     .formatted(service.name(), number, socket.getRemoteSocketAddress(), wrong.getMessage()));
             connection.ifPresent(known -> known.corruption = Optional.of(wrong.getMessage()));
         } catch (IOException ended) {
-            // a reset, or the end of a health check
+            // The peer reset the connection, or a health check closed it.
         } finally {
             sockets.remove(socket);
             connection.ifPresent(known -> known.serverEnded = history.now());

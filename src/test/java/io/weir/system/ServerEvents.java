@@ -22,7 +22,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Events that affect servers. An event hits the same server in all services, and ends when that server is back in use.
+ * The test events that affect backend servers. An event affects the server with the same number in every service, and
+ * ends when that server is back in use.
  */
 record ServerEvents(Site site, History history, int server) {
 
@@ -64,7 +65,7 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // A retry does not go to a backup that is not serving yet.
+        // A retry needs another active server. A backup that is not in use yet does not get retries.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }
@@ -79,7 +80,7 @@ record ServerEvents(Site site, History history, int server) {
                 site.steering.active().call("PUT", "health/" + proxy + "/" + target, Map.of("status", status)));
     }
 
-    /** Removes the server by a reload or a revision, and adds it again with other weights. */
+    /** Removes the server from the configuration, and then adds it again with different weights. */
     void reconfigure() {
         takeOut(() -> apply(Version.SERVER_REMOVED), () -> apply(Version.WEIGHTS_CHANGED));
     }

@@ -24,7 +24,8 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * One proxy, or two that share their targets, with its own VIP, ports, three servers and clients.
+ * A test service with its own VIP, ports, clients and three servers. It consists of one proxy, or of two proxies that
+ * share their targets.
  *
  * @param features the features of this service and of the whole scenario
  */

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Leaves out services, events and features of a failed scenario, as long as it still violates the same invariant. */
+/** Minimizes a failed scenario by removing services, events and features while the same invariant still fails. */
 final class Shrinker {
 
     private final Function<Scenario, Outcome> trial;
@@ -39,7 +39,7 @@ final class Shrinker {
         return shrinker.smallest;
     }
 
-    /** Tries to drop all of these parts. If the scenario then passes, recurses into each half. */
+    /** Tries the scenario without these parts. If the failure disappears, tries each half of the list separately. */
     private void drop(List<String> parts) {
         List<String> kept = new ArrayList<>(smallest.scenario().parts());
         if (trialsLeft == 0 || !kept.removeAll(parts)) {

@@ -72,7 +72,7 @@ final class Site {
         return configuration;
     }
 
-    /** Changes all nodes, by a revision or by reloads. */
+    /** Applies a configuration to all nodes, either as a cluster-wide revision or by reloading each node. */
     void apply(Configuration next) {
         configuration = next;
         if (scenario.has(Feature.REVISION)) {

@@ -10,7 +10,7 @@ interface Steering {
     /** Whether all nodes get traffic, so that a joining node takes over connections. */
     boolean usesAllNodes();
 
-    /** Called when a node has become ready. Returns when it has its role. */
+    /** Adds a node that has become ready. Returns once the node is a VRRP backup or has BGP routes. */
     void join(Node node);
 
     /** Called when a node is in standby or has lost its cables. Returns when the other nodes get its packets. */

@@ -18,10 +18,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import us.bpsm.edn.parser.Parsers;
 
-/** The scenarios of the system test, without running them. */
+/** Tests how the system test generates and minimizes scenarios, without running any node. */
 class SystemScenariosTest {
 
-    /** The table of the manual that has the keys of a nested map. */
+    /** Maps each configuration key that has nested keys to the table in the manual that lists them. */
     private static final Map<String, String> TABLES = Map.of(
             ":proxies", "PROXY",
             ":session-persistence", "PERSISTENCE",
@@ -65,7 +65,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void a_long_run_has_each_feasible_pair_of_features() {
+    void a_long_run_covers_every_compatible_pair_of_features() {
         Coverage coverage = new Coverage();
         assertThat(coverage.missing())
                 .contains(Set.of(Feature.MAX_CONNECTIONS, Feature.POWER_OFF))
@@ -75,7 +75,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void adding_accidents_does_not_change_the_rest_of_a_scenario() {
+    void adding_file_faults_does_not_change_the_rest_of_a_scenario() {
         scenarios(50).forEach(scenario -> {
             Scenario plain = scenario.withoutAccidents();
             assertThat(plain.events()).hasSize(3).allMatch(event -> event.kind == Feature.Kind.EVENT);
@@ -96,7 +96,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void a_failure_shrinks_to_an_accident_and_the_revisions_that_it_needs() {
+    void a_minimized_scenario_keeps_the_features_that_its_failing_event_requires() {
         Function<Scenario, Outcome> trial = scenario -> new Outcome(
                 scenario,
                 0,
@@ -117,7 +117,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void weir_accepts_each_configuration() {
+    void weir_accepts_every_generated_configuration() {
         scenarios(50)
                 .forEach(scenario -> Stream.of(Version.values()).forEach(version -> {
                     String text = new Configuration(scenario, version)
@@ -128,7 +128,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void a_failure_shrinks_to_its_causes_and_its_command_replays_it() {
+    void a_failing_scenario_is_minimized_and_can_be_replayed_by_the_printed_command() {
         Scenario whole = scenarios(100)
                 .filter(scenario -> !trial(scenario).passed())
                 .findFirst()

@@ -41,7 +41,7 @@ class SystemTest {
             16L, Set.of(BGP, KILL, SERVER_STOPS_LISTENING, RESET_UNHEALTHY, LIST_EMPTY));
 
     @Test
-    void the_invariants_hold_in_each_network() {
+    void the_invariants_hold_in_each_network_topology() {
         SEEDS.forEach((seed, features) -> assertThat(Scenario.of(seed).services())
                 .as("seed %d has another scenario now: choose one with %s", seed, features)
                 .anyMatch(service -> service.features().containsAll(features)));

@@ -13,7 +13,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code ./weir system-test}. */
+/** Implements the command {@code ./weir system-test}. */
 @Command(name = "weir system-test", description = "Run random scenarios on real nodes, and check the invariants.")
 public final class SystemTestCommand implements Callable<Integer> {
 
@@ -84,7 +84,8 @@ public final class SystemTestCommand implements Callable<Integer> {
     }
 
     /**
-     * The scenario of a seed. For an earlier version, it omits newer keys, and by default also the accidents, which need newer commands.
+     * Generates the scenario for a seed. When an earlier Weir version is tested, newer configuration keys are omitted.
+     * By default, file and revision faults are then omitted too, because they need newer commands.
      */
     private Scenario whole(long number) {
         Scenario scenario = against.isPresent() ? Scenario.of(number).withReleasedKeysOnly() : Scenario.of(number);

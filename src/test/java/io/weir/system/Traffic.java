@@ -37,7 +37,7 @@ final class Traffic implements AutoCloseable {
     private int nextPort = 33_000;
     private volatile boolean running;
 
-    /** The listed client that must not be served. Empty while the listed clients are paused. */
+    /** The client that the access list files currently deny. Empty while the files are being changed. */
     private Optional<Address> blocked = Optional.empty();
 
     private CompletableFuture<Void> opener = CompletableFuture.completedFuture(null);
@@ -70,14 +70,14 @@ final class Traffic implements AutoCloseable {
         blocked = Optional.of(client);
     }
 
-    /** The listed clients open no more connections, because the lists are about to change. */
+    /** Stops opening connections from the clients in the access list files, because the files are about to change. */
     synchronized void pauseListedClients() {
         blocked = Optional.empty();
     }
 
     /**
-     * Opens connections of the listed clients. The blocked client connects every time, to catch a list that is missing
-     * only briefly.
+     * Opens connections from the clients in the access list files. The blocked client connects on every call, to detect
+     * even a brief moment in which a node has no access list.
      */
     private synchronized void openListed(Service service) {
         for (Address client : Address.LISTED_CLIENTS) {
@@ -105,8 +105,8 @@ final class Traffic implements AutoCloseable {
             clients.add(Address.DENIED_CLIENT);
         }
         Kind kind = any(brief);
-        // Open fewer UDP flows: each is counted for seconds after its end, so many of them would exhaust a target's
-        // limit.
+        // Open fewer UDP flows than TCP connections. A UDP flow is counted for seconds after its last datagram, so many
+        // flows would exhaust a target's connection limit.
         boolean skips = kind == Kind.UDP && random.nextInt(3) > 0;
         open(plan(service, skips ? Kind.CLIENT_CLOSES : kind, any(clients)));
     }

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-/** One run of a scenario. It stops at the first step after which an invariant does not hold. */
+/** Runs one scenario. The run stops at the first step that violates an invariant. */
 final class Trial {
 
     private static final Duration CALM = Duration.ofMillis(2500);
@@ -37,7 +37,7 @@ final class Trial {
         this.traffic = traffic;
     }
 
-    /** @param checkout the built source tree whose nodes are tested */
+    /** Runs a scenario with the Weir build in the source tree {@code checkout}. */
     static Outcome run(Scenario scenario, Path checkout) {
         History history = new History();
         try (Lab lab = new Lab()) {
@@ -60,8 +60,8 @@ final class Trial {
     }
 
     /**
-     * Lets traffic run for a time in which no failure is tolerated. That time exceeds the lead time by which the next
-     * period reaches back.
+     * Lets traffic run for a while with no failures tolerated. The wait is longer than {@code History.LEAD_SECONDS}, so
+     * that the next event does not excuse all of these connections.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());
@@ -110,7 +110,10 @@ final class Trial {
         letTrafficRun();
     }
 
-    /** Opens one connection per client first, because simultaneous first connections may go to different servers. */
+    /**
+     * Creates each client's persistence entry with a single connection. If a client's first connections overlapped,
+     * they could go to different servers.
+     */
     private void storeClients(Service service) {
         for (Address client : traffic.clients(service)) {
             for (Address.Family family : service.families()) {
@@ -135,7 +138,7 @@ final class Trial {
     /** Many clients arrive while the servers are busy. They must wait, and then be served. */
     private void burst(List<Service> services) {
         history.log("a burst of clients for busy servers");
-        // A retry takes a client to another server.
+        // Relax the persistence check during the burst, because a SYN retry moves a client to another server.
         History.Period retries =
                 history.begin(Rule.POOL_CHANGES, one -> one.plan.service().has(Feature.RETRIES));
         List<Traffic.Prepared> clients = services.stream()

@@ -20,18 +20,18 @@ final class Violation extends RuntimeException {
         BOTH_ENDS_LEARN,
         /** New connections succeed, apart from a bounded time around a failure. */
         NEW_CONNECTIONS_SUCCEED,
-        /** Weir's counts equal the servers' sockets. */
+        /** The number of connections that Weir reports equals the number of open sockets on the servers. */
         COUNTS_MATCH,
         /** A drain completes when its last connection has ended, and not before. */
         DRAINS_COMPLETE,
         DENIED_ARE_NOT_SERVED,
         CLIENT_ADDRESS_IS_CORRECT,
-        /** A connection goes to a server of its route, and not to one that is drained, down, removed or a spare backup. */
+        /** A connection goes to a server of its route that is not drained, down, removed or an unused backup. */
         SERVER_IS_ELIGIBLE,
         PERSISTENCE_HOLDS,
         EXPLAIN_AGREES,
         NO_FALSE_OUTAGE,
-        /** A node that refuses a reload or a start after an accident names the file. */
+        /** If a node refuses to reload or start because of a damaged file, its error message names that file. */
         REFUSALS_SAY_WHY,
         /** Nodes start, find each other, notice failures and accept commands. */
         OPERATIONS_SUCCEED;
@@ -40,7 +40,7 @@ final class Violation extends RuntimeException {
             return new Violation(this, message);
         }
 
-        /** Waits until there is no problem. At the timeout, the problem is a violation of this invariant. */
+        /** Waits until the supplier reports no problem. Throws a violation of this invariant on timeout. */
         void await(Duration timeout, Supplier<Optional<String>> problem) {
             long deadline = System.nanoTime() + timeout.toNanos();
             while (true) {

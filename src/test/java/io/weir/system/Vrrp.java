@@ -41,7 +41,7 @@ final class Vrrp implements Steering {
 
     @Override
     public void join(Node node) {
-        // it becomes the backup
+        // Nothing to do: without preemption, a joining node becomes the backup.
     }
 
     @Override

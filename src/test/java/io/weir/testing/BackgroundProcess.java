@@ -61,7 +61,7 @@ public final class BackgroundProcess implements AutoCloseable {
         return List.copyOf(said);
     }
 
-    /** The processor time of all its threads, in nanoseconds. */
+    /** Returns the CPU time used by all threads of the process, in nanoseconds. */
     public long spent() {
         try (Stream<Path> threads = Files.list(Path.of("/proc", Long.toString(pid()), "task"))) {
             long sum = 0;
@@ -75,12 +75,12 @@ public final class BackgroundProcess implements AutoCloseable {
         }
     }
 
-    /** Its resident memory in megabytes. */
+    /** Returns the resident memory of the process in megabytes. */
     public double residentMegabytes() {
         return megabytes("VmRSS:");
     }
 
-    /** Its anonymous memory in megabytes, without mapped files and shared memory. */
+    /** Returns the anonymous memory of the process in megabytes. This excludes mapped files and shared memory. */
     public double anonymousMegabytes() {
         return megabytes("RssAnon:");
     }

@@ -40,7 +40,9 @@ public final class BpfElf {
     public record Instruction(int opcode, int destination, int source, int offset, int immediate) {}
 
     /**
-     * @param isProgram whether this is an entry point that the kernel calls, rather than a subprogram
+     * A function in the ELF file.
+     *
+     * @param isProgram whether the function is an entry point that the kernel calls, rather than a subprogram
      * @param start the function's offset in its section
      */
     public record Function(String name, boolean isProgram, int section, int start, int size) {}

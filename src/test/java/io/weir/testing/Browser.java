@@ -148,7 +148,7 @@ public final class Browser implements AutoCloseable {
         post("/element/" + find(selector) + "/value", Map.of("text", text));
     }
 
-    /** Presses keys in the focused element. Special keys have code points in WebDriver. */
+    /** Types keys into the focused element. Special keys are given as the code points that WebDriver defines. */
     public void press(String keys) {
         List<Map<String, Object>> actions = keys.codePoints()
                 .mapToObj(Character::toString)

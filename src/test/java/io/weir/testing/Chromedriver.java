@@ -139,7 +139,7 @@ public final class Chromedriver implements AutoCloseable {
         try {
             process.getOutputStream().close(); // closing the pipe ends the PID namespace's init process
         } catch (IOException gone) {
-            // it has ended already
+            // The process has already exited.
         }
         process.onExit().join();
     }

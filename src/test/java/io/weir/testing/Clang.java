@@ -64,7 +64,7 @@ public final class Clang {
         }
     }
 
-    /** The command, as the launcher chooses it. */
+    /** Returns the clang command that the {@code ./weir} launcher script uses. */
     public static String compiler() {
         return COMPILER;
     }

@@ -14,7 +14,7 @@ public final class Edns {
         return ConfigFile.parse("{:proxies [" + proxies + "] :settings {" + settings + "}}", "test.edn");
     }
 
-    /** @param keys the keys of a health check, without the braces */
+    /** Parses a health check from the keys and values of its EDN map, given without the braces. */
     public static HealthCheck check(String keys) {
         Desired desired = desired(
                 "{:name \"p\" :listen {:port 1} :default-target \"10.0.0.1:1\" :health-check {" + keys + "}}",

@@ -18,7 +18,7 @@ public final class FakeCounts implements DataPathCounts {
     public final Map<Place, Traffic> byProxy = new ConcurrentHashMap<>();
     public final Map<Integer, Map<HelloOutcome, Long>> hellos = new ConcurrentHashMap<>();
 
-    /** @param packets the packets sent to the target; half as many are returned, and each has 100 bytes */
+    /** Sets a target's counters. It received {@code packets} packets and sent half as many, each of 100 bytes. */
     public void put(int index, long active, long packets) {
         targets.put(index, traffic(active, packets));
     }

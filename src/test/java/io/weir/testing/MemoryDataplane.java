@@ -259,6 +259,6 @@ public final class MemoryDataplane implements Dataplane {
 
     @Override
     public void close() {
-        // stays usable, like pinned maps
+        // The tables stay usable after closing, just as pinned BPF maps do.
     }
 }

@@ -10,7 +10,7 @@ public final class Namespaces implements AutoCloseable {
     private final String prefix;
     private final List<String> names = new ArrayList<>();
 
-    /** @param prefix a few letters that make the names differ from those of tests that run at the same time */
+    /** Creates an empty set. {@code prefix} keeps the namespace names apart from those of concurrent tests. */
     public Namespaces(String prefix) {
         this.prefix = Leftovers.ownName(prefix) + "-";
     }

@@ -18,8 +18,8 @@ public final class Seed {
     private static final boolean IS_CI = "true".equals(System.getenv("CI"));
 
     /**
-     * One in this many random cases is run. CI runs fewer, because its fixed seeds find nothing new; local runs use all
-     * cases.
+     * The number of random test cases is divided by this factor. CI runs fewer cases, because its fixed seeds find no
+     * new bugs. Local runs use all cases.
      */
     private static final int THINNING = Boolean.getBoolean("weir.quick") ? 10 : IS_CI ? 8 : 1;
 
@@ -30,7 +30,9 @@ public final class Seed {
         return System.getProperty(PROPERTY) != null;
     }
 
-    /** The given seed, or the fixed one of CI, or a new one. */
+    /**
+     * Returns the seed from the command line if there is one. Otherwise the seed is fixed in CI and random elsewhere.
+     */
     public static long pick() {
         return Long.getLong(
                 PROPERTY, IS_CI ? IN_CI : ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE));

@@ -24,7 +24,7 @@ final class Choice {
         this.setup = setup;
     }
 
-    /** @param refused NONE if a target was found */
+    /** The chosen target, or the reason why there is none. {@code refused} is NONE if a target was found. */
     record Result(Reason refused, int target) {}
 
     boolean isListened(int port, int protocol) {
@@ -83,13 +83,13 @@ final class Choice {
         return new Result(isOfOther ? Reason.NO_TARGET_OF_FAMILY : Reason.NO_TARGET, 0);
     }
 
-    /** The purpose for which a client port's previous target is checked. */
+    /** The situations in which the model checks whether a flow's previous target may still be used. */
     enum How {
-        /** A new connection. */
+        /** A new connection reuses a client port. It keeps the previous target if that target accepts connections. */
         NEW,
-        /** A new connection, ignoring the port's previous target. */
+        /** A new connection reuses a client port. It keeps the previous target only if the hash chooses it again. */
         AFRESH,
-        /** Further datagrams of an existing UDP flow. */
+        /** A datagram arrives for an existing UDP flow. */
         DATAGRAMS
     }
 
@@ -111,7 +111,7 @@ final class Choice {
                         || (how == How.DATAGRAMS && setup.members(slice, false).contains(target));
     }
 
-    /** The targets in the order in which they are tried: starting at the flow's slot and wrapping around the table. */
+    /** Returns the targets in the order in which they are tried. The order starts at the flow's hash slot. */
     List<Integer> inTurn(Setup.Listener listener, Reading packet) {
         List<Integer> slots = slots(group(listener, packet), packet.family);
         boolean persistent =

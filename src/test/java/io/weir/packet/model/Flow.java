@@ -41,7 +41,9 @@ final class Flow {
     State state;
     int flags;
     int acknowledgment;
-    /** Whether unverified packets with the target's source address have arrived. */
+    /**
+     * Whether a packet with the target's source address has arrived on an interface that does not lead to the target.
+     */
     boolean unproven;
     /** Whether the target also has a direct connection with the client's port. */
     boolean another;
@@ -83,7 +85,7 @@ final class Flow {
     record Standing(State state, int flags) {
 
         /**
-         * The state after a FIN or RST from one side.
+         * Returns the state after one side has sent a FIN or RST.
          *
          * @param taken whether the packet acknowledges the client's FIN
          */

@@ -71,7 +71,7 @@ final class Histories {
     private List<Packet> rest = List.of();
     private boolean restByTarget;
 
-    /** @param small whether the flow table is so small that flows get evicted */
+    /** Creates a generator. If {@code small} is true, the flow table is so small that flows get evicted. */
     Histories(Random random, boolean small) {
         this.random = random;
         this.small = small;
@@ -191,15 +191,15 @@ final class Histories {
                 vip.isPresent());
     }
 
-    /** A pause of half a second, or long enough to end flows; never exactly as long as a timeout. */
+    /** Returns a random pause in seconds, up to five minutes. It never equals a timeout exactly. */
     double pause() {
         int[] halves = {1, 1, 2, 3, 4, 10, 21, 22, 60, 61, 62, 118, 122, 602};
         return halves[random.nextInt(halves.length)] * 0.5 + 0.002;
     }
 
     /**
-     * A random flow age in milliseconds. Avoids exactly one second, the limit for an early RST: the programs' clock
-     * keeps running while the model's stands still, so they could disagree.
+     * Returns a random flow age in milliseconds, but never exactly one second. An RST within that time counts as a
+     * failure, and at the exact limit the kernel's running clock and the model's stopped clock could disagree.
      */
     private int age() {
         int seconds = random.nextInt(20);
@@ -233,7 +233,7 @@ final class Histories {
     enum What {
         CARRIES,
         ENDED,
-        /** Another peer continues the flow. */
+        /** A second peer reports that it now forwards the flow. */
         SHARED,
         /** The peer died, and this node takes over the flow. */
         LEFT
@@ -288,7 +288,7 @@ final class Histories {
         return arrival(packet, false);
     }
 
-    /** A target's packet, for a flow that the model knows or for none. */
+    /** Returns a random packet from the target of a known flow, or a client's packet if the model has no flows. */
     private Arrival fromTarget(Model model) {
         List<Flow> flows = model.memory.table.flows().stream()
                 .filter(flow -> flow.state != Tables.State.REPLACED)

@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The model's flows and counters. Times are in jiffies of a clock that only tests move. */
+/** The model's flows and counters. Times are in jiffies, and the clock advances only when a test advances it. */
 final class Memory {
 
     final Table table;
@@ -35,8 +35,10 @@ final class Memory {
     long now = 1L << 40;
 
     /**
-     * @param connections the capacity for local flows, and also for replicated flows
-     * @param small whether the flow table has one bucket
+     * Creates empty tables.
+     *
+     * @param connections the maximum number of local flows, which also applies to replicated flows
+     * @param small whether the flow table has only one bucket
      */
     Memory(int connections, boolean small) {
         this.room = connections;
@@ -71,7 +73,7 @@ final class Memory {
         return half;
     }
 
-    /** Whether the target has a half-open flow of the same client port. */
+    /** Whether a half-open flow uses the same client address, client port and target as this flow. */
     boolean isShared(Flow flow) {
         return table.ofTarget(flow.answer(), Flow.HALF_OPEN, now) != null;
     }
@@ -108,7 +110,7 @@ final class Memory {
         return now - half.created >= Setup.HZ;
     }
 
-    /** Whether the limit allows the client to begin one more connection. */
+    /** Whether the per-client rate limit allows one more connection from this client. */
     boolean takesSource(IpAddress client, int protocol, Setup setup) {
         return sourceBuckets.begins(source(client), setup.limits().perSource(), protocol == Transport.TCP, now);
     }
@@ -117,7 +119,7 @@ final class Memory {
         return client.family() == Family.V4 ? client.toString() : new Cidr(client, 64).toString();
     }
 
-    /** Whether the limit allows one more connection to begin with the target. */
+    /** Whether the per-target rate limit allows one more connection to this target. */
     boolean takesTarget(int target, int protocol, Setup setup) {
         return targetBuckets.begins(target, setup.limits().perTarget(), protocol == Transport.TCP, now);
     }
@@ -168,15 +170,15 @@ final class Memory {
 
     enum Confirmation {
         DONE,
-        /** Another flow has the same client and VIP. */
+        /** Another flow already exists between the same client port and VIP. */
         ALREADY,
-        /** There is no room. */
+        /** The flow table is full. */
         FULL,
         /** The target already has a connection with the client's port through another VIP. */
         TAKEN
     }
 
-    /** Confirms a half-open or replicated flow, and gives it this state and these flags. */
+    /** Turns a half-open or replicated flow into an established local flow with the given state and flags. */
     Confirmation confirm(Flow flow, Flow.Standing standing, Setup setup) {
         boolean shadowed = flow.state == State.SHADOWED;
         boolean datagrams = flow.key.protocol() == Transport.UDP;
@@ -216,7 +218,9 @@ final class Memory {
         return Confirmation.DONE;
     }
 
-    /** Ends a flow before its timeout. Its record stays, because these tests do not run expiry. */
+    /**
+     * Ends a flow before its timeout. The record is not removed, because the model tests do not run the expiry timer.
+     */
     void end(Flow flow) {
         flow.state = State.REPLACED;
         count(flow.target, Count.ACTIVE, -1);

@@ -21,7 +21,7 @@ import io.weir.packet.Tables.State;
 import java.util.List;
 import java.util.Set;
 
-/** Decides what happens to each packet, in the steps of the design: find the flow or open one, translate, send. */
+/** Models how the data path handles a packet: it finds or creates the flow, translates the packet, and sends it. */
 final class Model {
 
     private static final int PIECE_SECONDS = 60;
@@ -34,7 +34,7 @@ final class Model {
     private Choice choice;
     private Unconfirmed unconfirmed;
 
-    /** @param room the capacity of the flow tables */
+    /** Creates a model whose flow tables hold {@code room} flows. */
     Model(Setup setup, int room) {
         this.memory = new Memory(room, setup.buckets() == 1);
         this.peers = new Peers(memory);
@@ -42,7 +42,7 @@ final class Model {
         install(setup);
     }
 
-    /** @param frame the resulting packet; null if it is dropped and its bytes do not matter */
+    /** The action taken on a packet, and the resulting frame. The frame is null if the packet was dropped. */
     record Outcome(Hook.Verdict verdict, byte[] frame) {}
 
     /** Applies a peer's report about a flow. Returns false and does nothing if the report could match two flows. */
@@ -132,7 +132,7 @@ final class Model {
         return flow == null ? null : new Found(flow, true, true);
     }
 
-    /** Whether a packet belongs to a newer connection of the same client port. */
+    /** Whether a packet belongs to a newer connection from the same client port, rather than to this flow. */
     private boolean yields(Reading packet, Flow flow) {
         if ((flow.flags & Flow.CONTESTED) == 0 || isOpening(packet)) {
             return false;
@@ -162,7 +162,7 @@ final class Model {
         return leaves;
     }
 
-    /** Updates a flow for any packet. Returns false if the flow has ended and the packet belongs to a new one. */
+    /** Updates a flow for one of its packets. Returns false if the flow has ended and the packet starts a new flow. */
     private boolean follow(Hook hook, Side side, Reading packet, Found known) {
         Flow flow = known.flow();
         boolean isPlain = (packet.tcpFlags & TELLING) == 0;
@@ -226,8 +226,8 @@ final class Model {
     }
 
     /**
-     * Whether a SYN goes to the existing flow's target. Otherwise a new target is chosen, and the old flow stays until
-     * the new one is verified.
+     * Whether a SYN that matches an existing flow goes to that flow's target. If not, a new target is chosen, and an
+     * old flow that is still open is kept until the new handshake completes.
      */
     private boolean reopens(Side side, Reading packet, Flow flow) {
         boolean late = memory.isOver(flow);
@@ -293,7 +293,9 @@ final class Model {
         return output.leave(hook, flow, translation, way, obstacle);
     }
 
-    /** The translation for a reply to the quoted packet; null if that packet has no flow. */
+    /**
+     * Returns the translation for an ICMP error, based on the packet that it quotes. Returns null if no flow matches.
+     */
     private Rewrite quoted(Hook hook, Reading packet, Key answer) {
         for (Set<State> states : List.of(Flow.CONFIRMED, Flow.HALF_OPEN, Flow.SHADOWED)) {
             Flow flow = memory.table.ofTarget(answer, states, memory.now);

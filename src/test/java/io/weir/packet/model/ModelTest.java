@@ -25,14 +25,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs the same random histories with the real programs and with the model, which must agree. A failed history is repeated with a
- * comparison after each packet, to name the first one that differs.
+ * Runs the same random packet sequences through the BPF programs and through the model, and compares the results. A
+ * failed sequence is repeated with a comparison after each packet, to find the first packet that differs.
  */
 @KernelTest
 class ModelTest {
 
     private static final int STEPS = 150;
-    /** The maximum age in seconds. At the tests' jiffy rate, no time difference may reach 2^31. */
+    /** The limit for a sequence's simulated time, in seconds. It keeps all time differences below 2^31 jiffies. */
     private static final double LONGEST_AGE = 2000;
 
     private static final int ROOMY = 1000;
@@ -91,7 +91,7 @@ class ModelTest {
         path.install(setup);
         Model model = new Model(setup, room);
         boolean xdp = random.nextBoolean();
-        int tellers = random.nextInt(3) * 10; // without peers, and with one or two of them
+        int tellers = random.nextInt(3) * 10; // the relative frequency of flow reports from peers
         List.of(PeerFlows.PEER, PeerFlows.OTHER_PEER)
                 .forEach(peer -> path.shadows().put(peer, List.of()));
         Counters before = path.counters();

@@ -11,7 +11,7 @@ import java.util.Set;
 /** Models how a packet is sent, what prevents that, and the reverse path check. */
 final class Output {
 
-    /** Obstacles for which the kernel's stack finds the next hop's MAC and sends the packet. */
+    /** The reason codes with which the kernel resolves the next hop's MAC address and then sends the packet. */
     private static final Set<Reason> NEIGHBOUR_ASKED =
             Set.of(Reason.NO_NEIGHBOUR, Reason.REPLY_NO_NEIGHBOUR, Reason.LINK_LOCAL);
 
@@ -22,8 +22,8 @@ final class Output {
     }
 
     /**
-     * Whether a packet with a target's address came from the interface that leads to the target. With a VLAN tag, this cannot
-     * always be known.
+     * Whether a packet with a target's source address arrived on the interface that leads to that target. A packet with
+     * a VLAN tag is accepted if the target may be behind a VLAN.
      */
     boolean isFromTarget(Hook hook, Side side, Reading packet) {
         boolean isHidden = packet.tagged && hook != Hook.EGRESS && Way.mayBeTagged(packet.source);
@@ -35,8 +35,8 @@ final class Output {
     }
 
     /**
-     * Whether a local server's reply on a replicated flow is being routed to the peer that owns the flow. This host
-     * never has a VIP in these tests.
+     * Whether this is a reply from a server on this host that must be routed, untranslated, to the peer that owns the
+     * flow. The model omits the check for a local VIP, because this host has none in these tests.
      */
     static boolean isLeftToPeer(Hook hook, Reading packet, Flow flow) {
         return hook == Hook.EGRESS
@@ -45,7 +45,7 @@ final class Output {
                 && Way.hasGateway(packet.destination);
     }
 
-    /** Throws a {@link Refusal} if the obstacle makes the data path drop the packet or pass it on unchanged. */
+    /** Throws a {@link Refusal} if this reason code makes the data path drop the packet or pass it on unchanged. */
     static void requireNoRefusal(Reason obstacle) throws Refusal {
         if (obstacle.verdict() == Reason.Verdict.DROPPED || obstacle.verdict() == Reason.Verdict.PASSED) {
             throw new Refusal(obstacle);
@@ -76,8 +76,8 @@ final class Output {
     }
 
     /**
-     * The obstacle for a packet to a link-local address. Such a packet is not sent if it needs the kernel's stack,
-     * because the stack would choose another interface or none.
+     * Returns the reason code for a packet to a link-local address. The packet is not sent if it needs the kernel's
+     * stack, because the stack would choose the wrong interface or find no route.
      */
     private static Reason linkObstacle(Reading packet, Way way) {
         if (packet.tagged || packet.options || packet.bytes() > way.side().mtu()) {
@@ -95,8 +95,8 @@ final class Output {
     }
 
     /**
-     * Whether TC translates the packet later, when the kernel's stack sends it. That needs an attached interface, and no tunnel
-     * that hides the header.
+     * Whether TC egress will translate the packet when the kernel's stack sends it. This requires that the data path is
+     * attached to the outgoing interface, and that no tunnel hides the header.
      */
     private static boolean isTranslatedLater(Way way) {
         return switch (way.obstacle()) {

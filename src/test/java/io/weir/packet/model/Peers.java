@@ -43,7 +43,7 @@ final class Peers {
     }
 
     /**
-     * Adds a peer's flow. If this node has already adopted the connection mid-stream, it takes the flow over at once.
+     * Adds a peer's flow. If this node is already forwarding the connection mid-stream, it becomes the owner at once.
      */
     void put(NodeId owner, FlowRecord told, Choice choice, Setup setup) {
         if (putShadow(owner, told, setup)
@@ -63,7 +63,7 @@ final class Peers {
         if (standing != null) {
             boolean same = standing.answer().equals(flow.answer());
             if (!same && !standing.owner.equals(owner) && memory.now - standing.created < age(told)) {
-                return false; // the later of two connections from one client port wins
+                return false; // keep the stored flow, because it is the later connection from this client port
             }
             if (same) {
                 standing.owner = owner;
@@ -111,7 +111,7 @@ final class Peers {
         }
     }
 
-    /** Makes a flow this node's own, as if its last packet had arrived now. */
+    /** Makes this node the owner of a replicated flow, and restarts the flow's idle time. */
     void claim(NodeId owner, FlowRecord told, Choice choice, Setup setup) {
         Flow flow = of(owner, PeerFlows.key(told));
         if (flow == null || !resolve(flow, choice)) {

@@ -73,7 +73,7 @@ final class Reading {
         return new Tables.Key(source, sourcePort, destination, destinationPort, protocol);
     }
 
-    /** Whether this part is inside the IP packet, inside the frame, and not too deep. */
+    /** Whether this byte range lies inside both the IP packet and the frame, and starts within the parser's reach. */
     boolean holds(int at, int size) {
         return at <= DEEPEST && at + size <= end && at + size <= frame.length();
     }

@@ -3,9 +3,9 @@ package io.weir.packet.model;
 import io.weir.model.IpAddress;
 
 /**
- * The translation of one direction of a flow.
+ * The address translation for one direction of a flow.
  *
- * @param address the address to write: the target's, or the VIP
+ * @param address the address to write, which is the target's address for requests and the VIP for replies
  * @param reply whether the packets go from the target to the client
  * @param target the flow's target, for which the packets are counted
  */

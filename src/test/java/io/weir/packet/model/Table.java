@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** The flow table. A flow's position matters only if the table has just one group of buckets and one address family. */
+/** The model's flow table. It models bucket positions only for a minimal table that holds a single address family. */
 final class Table {
 
     private static final int NEIGHBOURS = 16;

@@ -16,7 +16,7 @@ final class Translation {
     private final Frame frame;
     private final boolean v4;
 
-    /** @param byXdp whether XDP translates, not TC */
+    /** Starts the translation of a packet. {@code byXdp} selects the behavior of XDP instead of TC. */
     Translation(Reading packet, boolean byXdp) {
         this.packet = packet;
         this.byXdp = byXdp;
@@ -65,8 +65,8 @@ final class Translation {
         }
         frame.adjust(check, before, flow.address().bytes());
         frame.adjust(check, oldPort, frame.slice(port, port + 2));
-        // In UDP, zero means "no checksum", so write 0xffff instead. XDP does the same for TCP, where both values are
-        // equivalent.
+        // In UDP, a zero checksum means "no checksum", so write 0xffff instead. The XDP program also does this for TCP,
+        // where the two values are equivalent.
         if (frame.u16(check) == 0 && (packet.protocol == UDP || byXdp)) {
             frame.put16(check, 0xffff);
         }

@@ -21,7 +21,10 @@ import io.weir.packet.Tables.Key;
 import io.weir.packet.Tables.State;
 import java.util.Optional;
 
-/** The steps for a packet without a confirmed flow: open a flow, advance its handshake, or promote a shadow. */
+/**
+ * Models a packet that has no established local flow. Such a packet opens a flow, advances a handshake, or makes this
+ * node take over a replicated flow.
+ */
 final class Unconfirmed {
 
     private final Memory memory;
@@ -53,7 +56,7 @@ final class Unconfirmed {
         return found == null ? openForward(side, packet) : found;
     }
 
-    /** A target's packet that may answer a half-open flow. */
+    /** Handles a target's packet that may be the answer to a half-open flow. Returns null if it is not. */
     private Found openReply(Hook hook, Side side, Reading packet) throws Refusal {
         Flow half = memory.renewed(memory.table.ofTarget(packet.key(), Flow.HALF_OPEN, memory.now));
         if (half == null) {
@@ -63,10 +66,9 @@ final class Unconfirmed {
                 && !packet.later
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payload(packet) != 0) {
-            half.another =
-                    // data never answers a SYN, so it belongs to another connection; in these tests a bare ACK never
-                    // does
-                    true;
+            // Data is never the answer to a SYN, so this packet belongs to another connection.
+            // The model omits the same rule for a bare ACK, because these tests never trigger it.
+            half.another = true;
             return null;
         }
         boolean confirms = concernsHandshake(packet, half) && answerConfirms(hook, side, packet, half);
@@ -230,7 +232,9 @@ final class Unconfirmed {
         return goOn(packet, half, false);
     }
 
-    /** Restarts the flow with the next target that has no connection with the client's port; null if there is none. */
+    /**
+     * Moves a half-open flow to the next target that has no connection from this client port. Null if there is none.
+     */
     private Flow elsewhere(Setup.Listener listener, Reading packet, Flow before) {
         State state = packet.protocol == UDP ? State.UDP_NEW : State.SYN_SENT;
         return choice.inTurn(listener, packet).stream()
@@ -272,9 +276,9 @@ final class Unconfirmed {
     }
 
     /**
-     * Confirms a flow because of a packet, and returns whether that succeeded.
+     * Marks a flow as established because of this packet, and returns whether that succeeded.
      *
-     * @throws Refusal if the packet is the client's, and the target's replies would be ambiguous
+     * @throws Refusal if the packet is from the client, and the target's replies would match more than one flow
      */
     private boolean confirm(Reading packet, Flow flow, boolean byTarget) throws Refusal {
         State before = flow.state;

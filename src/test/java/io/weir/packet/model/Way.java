@@ -12,8 +12,8 @@ import java.util.Optional;
 /**
  * The kernel's route to an address, as {@link io.weir.packet.Surroundings} has set it up.
  *
- * @param obstacle why the packet cannot be sent directly; NONE if it can
- * @param next the next hop's MAC
+ * @param obstacle the reason why the data path cannot send a packet directly; NONE if it can
+ * @param next the MAC address of the next hop
  */
 record Way(Reason obstacle, Side side, Mac next) {
 
@@ -43,7 +43,7 @@ record Way(Reason obstacle, Side side, Mac next) {
                 .orElseGet(() -> new Way(Reason.NO_NEIGHBOUR, side.get(), Mac.NONE));
     }
 
-    /** Whether an address is behind the router, as far clients and the VIPs are. */
+    /** Whether the route to an address uses a gateway. This is true for the remote clients and for the VIPs. */
     static boolean hasGateway(IpAddress address) {
         return isIn(address, "198.51.100.0/24", "2001:db8:f::/64")
                 || isIn(address, "203.0.113.0/24", "2001:db8:a::/64");
@@ -57,7 +57,7 @@ record Way(Reason obstacle, Side side, Mac next) {
         return side(address).equals(Optional.of(side)) && !isOwn(address);
     }
 
-    /** Whether packets from an address may have a VLAN tag, which is so if its route uses a stacked interface. */
+    /** Whether packets from an address may have a VLAN tag. They may if the route to it uses a stacked interface. */
     static boolean mayBeTagged(IpAddress address) {
         return side(address).filter(side -> side == Side.UNLINKED).isPresent() && !isOwn(address);
     }
