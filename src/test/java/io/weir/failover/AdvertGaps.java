@@ -24,7 +24,7 @@ final class AdvertGaps {
     private Duration sent = Duration.ZERO;
     private Duration heard = Duration.ZERO;
 
-    /** A gap and the time of its end. */
+    /** A gap between two VRRP adverts, with the time at which it ended. */
     record Gap(boolean sent, String device, String sender, Instant end, Duration length) {
 
         String words() {
@@ -33,7 +33,7 @@ final class AdvertGaps {
         }
     }
 
-    /** The gap that ends with this line's advert; empty for the first advert, and for other lines. */
+    /** Parses a tcpdump line. Returns the gap since the previous advert, or empty if there is no such gap. */
     Optional<Gap> take(String line) {
         Matcher advert = ADVERT.matcher(line);
         if (!advert.matches()) {

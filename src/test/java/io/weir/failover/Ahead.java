@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds command lines that run the client and the server with a priority above other processes but below keepalived,
- * because they simulate separate hosts. Each runs in its own JVM, because a JVM pause stops all threads.
+ * Builds command lines for the test client and server. They simulate separate hosts, so their priority is above other
+ * processes but below keepalived. Each gets its own JVM, because a JVM pause stops all threads.
  */
 final class Ahead {
 

@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.Random;
 
 /**
- * The content of a test stream, which depends only on the stream's number and the position. So each end can check every byte, and
- * detects lost, repeated and changed bytes, and those of other connections.
+ * The content of a test stream, which depends only on the stream's number and the position. Each end can therefore
+ * detect lost, repeated and changed bytes, and bytes from other connections.
  */
 final class Bytes {
 

@@ -16,7 +16,7 @@ import java.util.List;
  */
 public final class CheckingClient implements AutoCloseable {
 
-    /** The start of a successful answer. Other answers contain the error. */
+    /** The prefix of the client process's answer to a successful command. Any other answer is an error message. */
     static final String DONE = "done ";
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -63,9 +63,9 @@ public final class CheckingClient implements AutoCloseable {
     }
 
     /**
-     * Watches the connections, sends a request over silent ones, waits for late answers, and returns the results.
+     * Observes the connections, sends a request over each idle connection, and returns the results.
      *
-     * @param patience how long to wait for late answers; later ones count as missing
+     * @param patience how long to wait for the answers; later answers count as missing
      */
     public Outcome survey(Duration watch, Duration patience) {
         try {

@@ -20,7 +20,7 @@ public final class Drill implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
-    /** The time after which VRRP, ARP and TCP have settled. */
+    /** The time that VRRP, ARP and TCP need to settle after a change. */
     private static final Duration CALM = Duration.ofSeconds(3);
 
     private static final Duration SECOND = Duration.ofSeconds(1);

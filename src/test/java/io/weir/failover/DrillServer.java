@@ -14,9 +14,9 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The drill's server. It runs in its own process, because the file descriptor limit is per process. Each connection's
- * first message selects whether the server answers requests or pushes data. The server resets a connection that sends
- * wrong bytes.
+ * The backend server of the failover test. It runs in its own process, because the file descriptor limit is per
+ * process. A connection's first message selects whether the server answers requests or pushes data. The server resets a
+ * connection that sends wrong bytes.
  */
 public final class DrillServer {
 
@@ -81,8 +81,8 @@ public final class DrillServer {
             try {
                 client = listener.accept();
             } catch (IOException failed) {
-                // After a pause, accept fails for lack of file descriptors until the connections that ended meanwhile
-                // are closed.
+                // If this process was stalled, accept can run out of file descriptors. It works again once the
+                // connections that ended during the stall are closed.
                 System.out.println("connections wait in the backlog: " + failed.getMessage());
                 return;
             }

@@ -17,7 +17,6 @@ final class Journal {
     private final Path file;
     private final List<Note> notes = new ArrayList<>();
 
-    /** An observation. */
     record Note(Instant time, String words) {
 
         @Override

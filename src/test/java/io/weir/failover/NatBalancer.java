@@ -14,8 +14,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The usual alternative to Weir: nftables chooses a backend by a hash and translates addresses. conntrackd replicates the
- * connections to the other host (FTFW, the reliable mode), which activates them when keepalived has moved the VIPs.
+ * The load balancer that Weir is compared with. nftables chooses a backend by a hash and translates the addresses.
+ * conntrackd replicates the connections to the other host in its reliable FTFW mode. That host activates them when
+ * keepalived moves the VIPs.
  */
 public final class NatBalancer implements Balancer {
 
@@ -60,7 +61,7 @@ public final class NatBalancer implements Balancer {
             }
             """;
 
-    /** The same commands as in the script that conntrackd provides. */
+    /** A keepalived notify script with the same commands as the script that is shipped with conntrackd. */
     private static final String NOTIFY = """
             #!/bin/sh
             c="conntrackd -C %1$s/conntrackd.conf"
@@ -74,8 +75,8 @@ public final class NatBalancer implements Balancer {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     /**
-     * The share of connections that must be replicated. It is below 1 because connections open and close during the
-     * count.
+     * The fraction of connections that must be replicated. It is below 1 because connections open and close while they
+     * are being counted.
      */
     private static final double NEARLY_ALL = 0.99;
 

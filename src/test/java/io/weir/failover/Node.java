@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A host with a load balancer and keepalived, and the faults that the drill can cause on it. */
+/** A host with a load balancer and keepalived, with methods to inject faults. */
 public final class Node implements AutoCloseable {
 
     private final Path namespace;

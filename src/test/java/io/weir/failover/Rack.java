@@ -133,9 +133,9 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * Connects a host to the switch like a real NIC. A NIC drops frames for other hosts, but a veth accepts everything
-     * that a switch floods. A veth also holds only 256 frames, so a queue is added for bursts: thousands of connections
-     * may retransmit at once while the other end is not scheduled for a few milliseconds.
+     * Connects a host to the switch, and makes the veth behave like a real NIC. A NIC drops frames for other hosts,
+     * whereas a veth accepts everything that the switch floods. A veth also buffers only 256 frames, so a queue is
+     * added. The queue absorbs bursts of retransmissions from thousands of connections.
      */
     private void plug(String role, String device, String bridge, String port, int group) {
         namespaces.connect(role, device, SWITCH, port);
@@ -244,7 +244,7 @@ public final class Rack implements AutoCloseable {
         return new Way(new InetSocketAddress(from, 0), new InetSocketAddress(vip, PORT));
     }
 
-    /** The places that currently have a host. */
+    /** Returns the load balancer hosts of this network. */
     public List<Place> places() {
         return places;
     }

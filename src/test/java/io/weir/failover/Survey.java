@@ -32,7 +32,7 @@ final class Survey {
     /** The interval between test requests, each of which is sent on the next idle connection. */
     private static final long PROBE_EVERY = TimeUnit.MICROSECONDS.toNanos(250);
 
-    /** The groups whose connections send nothing by themselves. */
+    /** The groups of connections that are idle unless the test sends a request. */
     private static final Set<Group> SILENT = EnumSet.of(Group.IDLE, Group.YOUNG, Group.YOUNGEST);
 
     private final Map<Group, List<Talk>> marked = new EnumMap<>(Group.class);

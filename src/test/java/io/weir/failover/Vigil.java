@@ -20,7 +20,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Finds out why a VIP moves: records keepalived's log, the VRRP adverts that were sent and received, and delays of the machine.
+ * Helps to find out why a VIP moved. Records keepalived's log, the VRRP adverts that were sent and received, and the
+ * machine's scheduling delays.
  */
 public final class Vigil implements AutoCloseable {
 
@@ -198,7 +199,7 @@ public final class Vigil implements AutoCloseable {
         return MachineState.now(threads);
     }
 
-    /** Stops, and waits until everything is recorded. */
+    /** Stops monitoring, and waits until all observations are recorded. */
     public void end() {
         secretary.interrupt();
         processes.forEach(Process::destroy);

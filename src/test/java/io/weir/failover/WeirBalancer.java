@@ -22,8 +22,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Weir on a host, with the example configuration of an HA pair and this host's paths. With more than two hosts, the others are
- * added as seeds.
+ * Runs Weir on a host, using the example configuration of an HA pair with this host's paths. With more than two hosts,
+ * the additional hosts are added to the cluster's seed list.
  */
 public final class WeirBalancer implements Balancer {
 
@@ -50,7 +50,7 @@ public final class WeirBalancer implements Balancer {
         return new WeirBalancer(rack, place, files, WeirBalancer::fullNat);
     }
 
-    /** Like {@link #inFullNat}, but every connection takes an SNI route to the backends' other port. */
+    /** Like {@link #inFullNat}, but routes every connection by SNI to a second port of the backends. */
     public static WeirBalancer byName(Rack rack, Place place, Path files) {
         return new WeirBalancer(
                 rack,

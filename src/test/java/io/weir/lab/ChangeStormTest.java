@@ -130,7 +130,7 @@ class ChangeStormTest {
             assertThat(operator.done()).containsOnlyKeys(Operator.Action.values());
         }
 
-        /** A client that opens connections, keeps some of them, and sends a question over each. */
+        /** Runs a client that opens connections, sends a request over each, and keeps some of them open. */
         private Void visit(Random own) throws IOException {
             List<Visit> kept = new ArrayList<>();
             while (!over.get()) {

@@ -48,12 +48,12 @@ record Console(Host host) {
                 .toList();
     }
 
-    /** The reason for the weight of a target of {@code web}. */
+    /** Returns the admin API's explanation for the current weight of a target of the proxy {@code web}. */
     String reason(int number) {
         return get("health/web").path("targets").path(number - 1).path("reason").asText();
     }
 
-    /** The progress of a drain of a target of {@code web}. */
+    /** Returns the drain status of a target from the admin API. */
     JsonNode drain(Endpoint target) {
         return get("drains/" + target).path(0);
     }

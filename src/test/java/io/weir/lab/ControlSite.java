@@ -13,7 +13,7 @@ final class ControlSite implements AutoCloseable {
 
     private static final int TIMEOUT_MS = 300;
 
-    /** The result of a connection that no server answered. */
+    /** The placeholder for a server name if no server answered the connection. */
     static final String NOBODY = "nobody";
 
     private final Site site;

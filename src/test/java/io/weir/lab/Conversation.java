@@ -159,7 +159,7 @@ abstract sealed class Conversation implements AutoCloseable {
             return (InetSocketAddress) channel.getLocalAddress();
         }
 
-        /** Sends the question again if a datagram was lost, and skips answers to earlier questions. */
+        /** Sends the request again if a datagram was lost, and skips answers to earlier requests. */
         @Override
         String exchange(String question) throws IOException {
             byte[] buffer = new byte[65_536];
@@ -176,7 +176,7 @@ abstract sealed class Conversation implements AutoCloseable {
                     } while (!answer.endsWith(" " + question));
                     return answer;
                 } catch (SocketTimeoutException lost) {
-                    // timed out, so send the question again
+                    // The answer timed out, so send the request again.
                 }
             }
             throw new IOException("no answer to " + TRIES + " datagrams");

@@ -11,7 +11,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** Opens many conversations from one host, a few at a time. */
+/** Opens many TCP connections or UDP flows from one host, a few at a time. */
 final class Crowd {
 
     /** The number of parallel attempts: enough to overlap, and few enough for two processors. */
@@ -19,12 +19,12 @@ final class Crowd {
 
     private Crowd() {}
 
-    /** Opens one conversation. */
+    /** Opens one TCP connection or UDP flow. */
     interface Opening {
         Conversation open() throws IOException;
     }
 
-    /** Opens conversations with one question each. Returns how many each server answered; all must be answered. */
+    /** Opens connections and sends one request over each. Returns the number of answers per server. */
     static SortedMap<String, Integer> ask(int conversations, Opening opening) {
         SortedMap<String, Integer> answers = new TreeMap<>();
         repeat(conversations, () -> {
@@ -36,7 +36,7 @@ final class Crowd {
         return answers;
     }
 
-    /** Opens conversations and leaves them open. */
+    /** Opens TCP connections or UDP flows, and leaves them open. */
     static List<Conversation> open(int conversations, Opening opening) {
         return repeat(conversations, opening::open);
     }

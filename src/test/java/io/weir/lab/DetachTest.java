@@ -109,7 +109,7 @@ class DetachTest {
                 .contains("stop keepalived", "--force");
     }
 
-    /** Adds a target on the host itself, because this changes a sysctl. */
+    /** Adds a target on the load balancer's own host. That makes Weir change a sysctl, which detach must restore. */
     private static Desired withLocalTarget(Desired desired) {
         List<Proxy> proxies = new ArrayList<>(desired.proxies());
         proxies.add(Site.proxy(

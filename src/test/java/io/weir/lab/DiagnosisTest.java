@@ -363,7 +363,7 @@ class DiagnosisTest {
         return console.get("'explain?client=" + client + "&vip=192.0.2.80:" + port + "'");
     }
 
-    /** The failure counts, without those of the proxies that other tests use. */
+    /** Returns the failure counts, excluding the proxies "flooded" and "unseen", which other tests use. */
     private static List<String> counts() {
         return counts("(?!flooded|unseen).*");
     }

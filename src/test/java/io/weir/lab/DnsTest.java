@@ -141,7 +141,7 @@ class DnsTest {
         }
     }
 
-    /** Runs with its own resolv.conf and hosts file, in a mount namespace that ends with the process. */
+    /** Starts a {@link NameTeller} with its own resolv.conf and hosts file, in a private mount namespace. */
     private static Program teller(Host host, String... names) {
         Lab lab = host.lab();
         Path resolv = lab.write("resolv.conf", "nameserver 127.0.0.1\nsearch site.test\n");

@@ -37,7 +37,7 @@ class DoctorLabTest {
                     () -> VipWatch.lastKnown(RuntimeFile.ROLES.of(weir.pins())).get("clients")
                             instanceof VipRole.Backup);
 
-            // The node lists itself as a seed, to simulate a peer.
+            // The node lists its own address as a cluster seed, to simulate a peer.
             String seeds = "\"10.0.0.251:7946\"";
             String file = lab.write("asked.edn", configuration(lab, weir, "10.0.0.80", seeds))
                     .toString();

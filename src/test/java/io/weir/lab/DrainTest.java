@@ -76,7 +76,7 @@ class DrainTest {
         }
     }
 
-    /** Opens conversations, returns those that reached the given server, and closes the others. */
+    /** Opens connections, returns those that reached the given server, and closes the others. */
     private static List<Conversation> openOn(String server, int opened, ControlSite control) throws IOException {
         List<Conversation> own = new ArrayList<>();
         for (Conversation conversation : Crowd.open(opened, control::open)) {

@@ -98,7 +98,7 @@ class ExamplesTest {
         return site.serverV4(1);
     }
 
-    /** Uses another proxy, so that connections that this test ends do not change the counters of other tests. */
+    /** Opens a connection through a separate proxy, so that ending it does not change the counters of other tests. */
     private static Conversation open() {
         try {
             Conversation conversation = Conversation.tcp(site.client(), Site.VIP_V4, 82);
@@ -227,7 +227,9 @@ class ExamplesTest {
         assertThat(Collections.list(registry.metricFamilySamples())).hasSize(1);
     }
 
-    /** Runs in its own process, because health checks run on virtual threads, which use the network namespace of their JVM. */
+    /**
+     * This example needs its own process: health checks run on virtual threads, which use the JVM's network namespace.
+     */
     @Test
     @Order(4)
     void target_health_can_be_observed_forced_and_checked() {

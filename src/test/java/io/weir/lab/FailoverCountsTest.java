@@ -10,7 +10,10 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests a full NAT pair whose server has a connection limit. Closed connections must not count against that limit. */
+/**
+ * Tests an HA pair in full NAT mode whose server has a connection limit. Closed connections must not count against that
+ * limit.
+ */
 @LabTest
 class FailoverCountsTest {
 

@@ -35,7 +35,7 @@ class FirstSetupTest {
                     "the peer is more than 5 s old",
                     () -> System.nanoTime() - peerReadyAt > TimeUnit.SECONDS.toNanos(5));
 
-            // Both nodes have the same id, so the second node never receives its peer's connections.
+            // The test gives both nodes the same ID, so the second node can never get in sync and must stay not ready.
             weir.begin(clustered(lab, weir, 2)).await(line -> line.contains(" ready: "));
 
             String check = "sh %s %s || true"

@@ -27,7 +27,7 @@ class FullNatChangeTest {
         return Office.proxies(Site.PORT, Office.NEAR, Site.SERVER_PORT, keys);
     }
 
-    /** Opens TCP and UDP conversations in both families, and records the source that the server sees for each. */
+    /** Opens TCP and UDP flows over IPv4 and IPv6, and records the source address that the server sees. */
     private static void open(Host from, Map<Conversation, Seen> all, Office.At source) throws IOException {
         for (String vip : Office.VIP.both()) {
             for (Conversation one :

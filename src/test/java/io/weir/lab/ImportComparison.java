@@ -26,9 +26,9 @@ import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 
 /**
- * Runs a file with HAProxy or nginx, and the imported configuration with Weir, in two identical networks. Compares
- * which servers each kind of client reaches and which client address they see: first with all servers up, then with one
- * server of each port down.
+ * Runs a configuration file with HAProxy or nginx, and its imported version with Weir, in two identical networks.
+ * Compares which servers each kind of client reaches, and which client address the servers see. The comparison runs
+ * first with all servers up, and then with one server of each port down.
  */
 final class ImportComparison {
 
@@ -78,10 +78,10 @@ final class ImportComparison {
     private final Desired desired;
     private final ImpliedNetwork network;
     private final Set<String> down = new LinkedHashSet<>();
-    /** The original program's answers in the current phase, by port. */
+    /** The answers that HAProxy or nginx gave in the current phase, by port. */
     private final Map<Integer, Set<String>> answered = new TreeMap<>();
 
-    /** The ports on which the original program sends some clients to the server that is down. */
+    /** The ports on which HAProxy or nginx keeps sending some clients to a server that is down. */
     private final Set<Integer> withoutFailover = new TreeSet<>();
 
     private final List<Finding> findings = new ArrayList<>();
@@ -154,8 +154,8 @@ final class ImportComparison {
     }
 
     private void phase(List<Question> questions, ImpliedSite original, ImpliedSite weir) throws InterruptedException {
-        // Give the health checks time to fail; before that, both programs would agree even if one misjudged a server.
-        // This is a sleep because the original program offers no condition to wait for.
+        // Wait for the health checks to run, because a wrongly imported check makes no difference before that. This is
+        // a fixed sleep because the original program offers no condition to wait for.
         Thread.sleep(network.detectionTime());
         answered.clear();
         int connections = Math.min(CONNECTIONS_PER_SERVER * network.largestPool(), ImpliedSite.CROWD.size());

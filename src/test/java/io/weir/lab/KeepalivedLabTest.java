@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Runs Weir as the service user on a host that does not route. keepalived starts first and uses a virtual MAC address.
+ * Tests Weir with keepalived, on a host where IP forwarding is off. Weir runs as an unprivileged service user.
+ * keepalived starts first and uses a virtual MAC address.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -151,7 +152,7 @@ class KeepalivedLabTest {
         }
     }
 
-    /** With {@code no_track}, keepalived does not notice that its address is removed. */
+    /** Starts keepalived with {@code no_track}, so that it does not notice when the test removes its address. */
     private static void startKeepalived() {
         Lab lab = site.lab();
         Path file = lab.write("keepalived.conf", """

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The resources of one test: hosts, cables, a directory for files and one for pins. All names contain the lab's name. Closing the
- * lab removes everything; opening one also removes what killed test processes have left.
+ * The resources of one test: hosts, links, and directories for files and BPF pins. All their names contain the lab's
+ * name. Closing the lab removes them. Creating a lab removes the leftovers of killed test processes.
  */
 public final class Lab implements AutoCloseable {
 

@@ -39,8 +39,8 @@ public record Link(Host host, String device, Host other, String otherDevice) {
     }
 
     /**
-     * Makes the cable behave like a real wire: checksums are complete, and large segments are split before a frame leaves. GRO
-     * stays on at both ends, because a veth needs it to accept redirected frames.
+     * Makes the veth pair behave like a physical link: checksums are complete, and large segments are split before a
+     * frame leaves. GRO stays on at both ends, because a veth needs it to accept redirected frames.
      */
     public Link withoutOffloads() {
         ends(end -> "ethtool -K " + end + " tx off tso off gso off gro on >/dev/null");

@@ -42,8 +42,8 @@ class LocalClientsTest {
         Stream.of(LOOPBACK, Office.BALANCER)
                 .flatMap(at -> at.both().stream())
                 .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, SERVED)));
-        // No target has a loopback address yet: such a target changes kernel settings that the other tests must not
-        // depend on.
+        // Do not configure a loopback target yet, because Weir would then change sysctls and hide bugs from the other
+        // tests.
         office.run(
                 everywhere(80, Office.FAR.both(), FULL)
                         + everywhere(83, Office.FAR.both(), ":hairpin true :local-clients true")

@@ -75,7 +75,7 @@ class NamedTargetTest {
         }
     }
 
-    /** Runs with its own resolv.conf, in a mount namespace that ends with the process. */
+    /** Starts Weir with its own resolv.conf, in a private mount namespace. */
     private static Program run(ControlSite control, String settings) {
         Lab lab = control.site().lab();
         Path resolv = lab.write("resolv.conf", "nameserver 127.0.0.1\n");

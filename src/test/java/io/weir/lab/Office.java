@@ -11,7 +11,8 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * A network that was not designed for a load balancer. The balancer has one NIC and does not forward, and every route leads to the router.
+ * A test network that was not designed for a load balancer. The balancer has one NIC and IP forwarding off. All hosts
+ * use the router as their gateway.
  *
  * <pre>
  *   client ── router ── far

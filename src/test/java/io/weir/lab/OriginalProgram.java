@@ -27,7 +27,7 @@ final class OriginalProgram {
 
     private OriginalProgram() {}
 
-    /** The command line, which needs a mount namespace of its own. */
+    /** Returns the command line that runs HAProxy or nginx. It must be run in a private mount namespace. */
     static List<String> words(Lab lab, Path file, Dialect dialect) throws IOException {
         String text = Files.readString(file, StandardCharsets.ISO_8859_1);
         Path copy = lab.file("original.conf");

@@ -87,7 +87,7 @@ class OutsidersTest {
     private static List<String> locked(Program program) throws IOException {
         return Files.readAllLines(Path.of("/proc/locks")).stream()
                 .map(line -> line.trim().split("\\s+"))
-                // The JVM locks a file of its own by flock(2).
+                // Keep only POSIX locks, to ignore the flock(2) lock that the JVM holds on one of its own files.
                 .filter(words -> words[1].equals("POSIX") && words[4].equals(Long.toString(program.pid())))
                 .map(words -> words[5].substring(words[5].lastIndexOf(':') + 1))
                 .distinct()

@@ -153,7 +153,7 @@ class PairTest {
         assertThat(ready(Place.TWO)).isEqualTo("ready");
     }
 
-    /** The second node's answer to a request. */
+    /** Sends a request to the second node's admin API, and returns the answer. */
     private static String ask(String path) {
         return drill.rack().in(Place.TWO.role(), "curl -s http://127.0.0.1:8081/api/v1/" + path);
     }

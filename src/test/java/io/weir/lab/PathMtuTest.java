@@ -79,7 +79,7 @@ class PathMtuTest {
     private static final Office.At SOURCE =
             new Office.At(SUBNETS.get(3).v4(1), SUBNETS.get(3).v6(1));
 
-    /** The place of the link with the small MTU. */
+    /** The position of the link that has the small MTU. */
     private enum Place {
         CLIENT_SIDE,
         CLIENT_CABLE,
@@ -126,7 +126,7 @@ class PathMtuTest {
         return mode == XdpMode.TC ? link : link.withoutOffloads();
     }
 
-    /** Routes each subnet through the neighbour that is nearer to it. */
+    /** Adds a route to each subnet through the adjacent host in that direction. */
     private static void route(List<Host> hosts, int at) {
         for (int i = 0; i < SUBNETS.size(); i++) {
             Subnet to = SUBNETS.get(i);

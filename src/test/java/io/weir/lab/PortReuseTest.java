@@ -25,9 +25,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Short connections to one target from one source address. The server closes first, so every source port is reused
- * while the server still has it in TIME-WAIT. Linux uses a different timestamp clock for each client address, and one
- * of the two client hosts sends no timestamps.
+ * Tests short connections to one target from one NAT source address. The server closes first, so every source port is
+ * reused while the server still has it in TIME-WAIT. TCP timestamps differ between connections: Linux uses a different
+ * clock for each client address, and one client host sends no timestamps.
  */
 @LabTest
 class PortReuseTest {

@@ -12,7 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/** A process whose output is kept line by line. */
+/** A child process whose output is recorded line by line. */
 public final class Program implements AutoCloseable {
 
     private final String what;

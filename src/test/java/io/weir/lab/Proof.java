@@ -1,6 +1,6 @@
 package io.weir.lab;
 
-/** Prints what a test has proved, with the measured value. */
+/** Prints a test's conclusion with its measured values. */
 final class Proof {
 
     private Proof() {}

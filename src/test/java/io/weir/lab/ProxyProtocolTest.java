@@ -33,7 +33,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests the PROXY header with nginx and HAProxy as receivers. HAProxy forwards to a {@link Tenant}, which sends first.
+ * Tests the PROXY header with nginx and HAProxy as receivers. HAProxy forwards to a {@link Tenant}, an echo server that
+ * speaks first.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -48,8 +49,8 @@ class ProxyProtocolTest {
     private static final int BURST = 60;
 
     /**
-     * Firewall rules that let only SYNs through. All clients can then send their SYNs before the server's accept queue
-     * fills and the server starts to drop SYNs.
+     * Firewall rules that drop everything but SYNs. They hold the handshakes back until all clients have sent a SYN,
+     * because the server drops SYNs once its accept queue is full.
      */
     private static final String ONLY_SYNS = """
             table inet handshakes {
@@ -264,7 +265,7 @@ class ProxyProtocolTest {
         }
     }
 
-    /** Every third request takes several segments. */
+    /** Returns the text of a request. Every third request is long enough to need several segments. */
     private static String request(int number) {
         return ("request " + number).repeat(number % 3 == 0 ? 500 : 1);
     }

@@ -55,7 +55,8 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
     private static final int ANSWER_TIMEOUT_MS = 6000;
 
     /**
-     * Counts the answers. All connections stay open until the last one is answered, so that a balancer has connections to count.
+     * Opens connections and counts the answers per server. All connections stay open until the last one is answered, so
+     * that least-connections balancing has an effect.
      *
      * @param gapMs the longest wait for an answer before the next connection starts, so that timeouts overlap
      */

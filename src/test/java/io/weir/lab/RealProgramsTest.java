@@ -41,7 +41,7 @@ class RealProgramsTest {
         site.close();
     }
 
-    /** iperf3's control connection, data connections and datagrams are separate flows. */
+    /** iperf3 uses separate flows for its control connection, its TCP data and its UDP data. */
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void iperf3_works_over_tcp_in_both_directions_and_over_udp(String vip) throws Exception {
@@ -62,7 +62,8 @@ class RealProgramsTest {
     }
 
     /**
-     * The totals can differ: the end-of-test message can overtake the last bytes, and the receiver then stops counting.
+     * Checks that iperf3 moved data. The receiver may count less, because it stops when the end-of-test message
+     * arrives, which can overtake the last bytes.
      */
     private static void assertMoved(JsonNode result) {
         assertThat(result.at("/end/sum_sent/bytes").asLong()).isGreaterThanOrEqualTo(BYTES);

@@ -56,7 +56,7 @@ class ScrapeTest {
         return Exposition.parse(site.balancer().run("curl -sSf http://127.0.0.1:9090/metrics"));
     }
 
-    /** Opens connections until there were enough scrapes. Returns how many each server answered. */
+    /** Opens connections until the metrics were scraped often enough. Returns the number of answers per server. */
     private SortedMap<String, Integer> connect(AtomicInteger scrapes) {
         SortedMap<String, Integer> all = new TreeMap<>();
         do {
@@ -66,7 +66,7 @@ class ScrapeTest {
         return all;
     }
 
-    /** Scrapes during the traffic. No counter may decrease. */
+    /** Scrapes the metrics until the traffic ends, and checks that no counter decreases. */
     private void watch(CompletableFuture<?> traffic, AtomicInteger scrapes) {
         try {
             Exposition before = scrape();

@@ -21,8 +21,8 @@ class ServiceUserTest {
     static final String USER = "64321";
 
     /**
-     * The capabilities of the manual's systemd unit. The last one is only for this test, so that the user can read a
-     * build that belongs to root.
+     * The capabilities of the manual's systemd unit. This test adds dac_read_search, so that the service user can read
+     * a build that belongs to root.
      */
     private static final String CAPABILITIES = "-all,+bpf,+net_admin,+perfmon,+dac_read_search";
 
@@ -70,7 +70,7 @@ class ServiceUserTest {
         }
     }
 
-    /** Wraps a command so that it sees the given directory as /run/weir instead of the host's shared one. */
+    /** Wraps a command so that the given directory replaces /run/weir, which the whole host shares. */
     static List<String> with(Path run, List<String> command) {
         List<String> words = new ArrayList<>(List.of(
                 "unshare",

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Tests SNI routes with packet loss and unusual TCP peers. The node's process is killed first, because the data path
- * does not need it.
+ * Tests SNI routing with packet loss and unusual TCP peers. Weir's process is killed first, to show that the BPF
+ * programs work without it.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

@@ -80,7 +80,7 @@ final class SniSite implements AutoCloseable {
         return Visit.reached(client, vip, PORT, first);
     }
 
-    /** The SNI route that the pinned table has for an open connection. */
+    /** Returns the SNI route that the flow table has recorded for an open connection. */
     Optional<String> routeOf(Visit visit) {
         Flow.Peer end = new Flow.Peer(
                 IpAddress.parse(visit.socket().getLocalAddress().getHostAddress()),

@@ -190,8 +190,8 @@ class SniTest {
 
     private void overBadWay(String vip, int megabytes) throws Exception {
         List<Host> ends = List.of(sni.client, sni.server);
-        // Enlarge the receive buffer and disable D-SACK. Otherwise the server could discard valid SACK blocks, either
-        // because the client drops data that it has SACKed, or because a D-SACK looks dubious.
+        // The test counts the SACK blocks that the server discards, so rule out the harmless causes. A large receive
+        // buffer keeps the client from dropping SACKed data. D-SACK is disabled because it can look invalid.
         sni.client.run("sysctl -qw net.ipv4.tcp_dsack=0 net.ipv4.tcp_rmem='4096 33554432 33554432'");
         long disordered = counted(sni.client, "TcpExtTCPOFOQueue");
         long discarded = counted(sni.server, "TcpExtTCPSACKDiscard");

@@ -172,8 +172,8 @@ class SynFloodTest {
     }
 
     /**
-     * Adds a separate host for the flood. On the clients' link it would fill the queue, and client packets would be
-     * lost before they reach Weir.
+     * Adds a separate host and link for the flood. On the clients' link, the flood would fill the queue, and client
+     * packets would be lost before they reach Weir.
      */
     private static Host flooder(Site site) {
         Host flooder = site.lab().host("flooder");

@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 import java.util.concurrent.FutureTask;
 
-/** A client's connection to a {@link Tenant}. */
+/** A client's connection to a {@link Tenant} echo server behind an SNI route. */
 record Visit(Socket socket) implements AutoCloseable {
 
     private static final int PATIENCE_MS = (int) Await.LONG.toMillis();
@@ -46,7 +46,7 @@ record Visit(Socket socket) implements AutoCloseable {
         return new Visit(socket);
     }
 
-    /** The name of the tenant that a connection with these first bytes reaches. */
+    /** Connects, sends these first bytes, and returns the name of the server that answers. */
     static String reached(Host client, String vip, int port, byte[] first) throws IOException {
         try (Visit visit = open(client, vip, port)) {
             return visit.greet(first);
@@ -62,7 +62,7 @@ record Visit(Socket socket) implements AutoCloseable {
         socket.getOutputStream().write(bytes);
     }
 
-    /** Reads the tenant's name, and checks that the sent bytes are echoed after it. */
+    /** Reads the server's name, and checks that the server then echoes the sent bytes. */
     String tenant(byte[] sent) throws IOException {
         StringBuilder name = new StringBuilder();
         for (int next; (next = socket.getInputStream().read()) != '\n'; ) {

@@ -93,7 +93,7 @@ final class Weir {
         return "";
     }
 
-    /** The number of packets counted under this reason since the data path was loaded. */
+    /** Returns the data path's packet counter for a reason code, such as "table_full". */
     long verdict(String reason) {
         long packets = 0;
         for (JsonNode verdict : status().path("verdicts")) {
@@ -115,7 +115,7 @@ final class Weir {
         return host.start(words.toArray(String[]::new));
     }
 
-    /** The command line as separate arguments. */
+    /** Returns the command line that runs weir with these arguments, as a list. */
     List<String> words(String... arguments) {
         return BuiltProgram.words(arguments);
     }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the adoption of flows from an earlier data path while packets are being forwarded. */
+/** Tests copying flows from the previous BPF maps, as in an upgrade, while packets are being forwarded. */
 @KernelTest
 class AdoptionTest extends SurroundedTest {
 
@@ -109,7 +109,7 @@ class AdoptionTest extends SurroundedTest {
         };
     }
 
-    /** Adopts a flow between CLIENT and TARGET that began just now. */
+    /** Inserts a new flow between CLIENT and TARGET as if it were copied from the previous BPF maps. */
     private static int adopt(Story story, int protocol, State state, Consumer<MemorySegment> more) {
         return story.path().tables().order(story.key(CLIENT, VIP, protocol), order -> {
             Addresses.put(FlowCommandAbi.FlowOrder.TARGET, order, TARGET.address(story.family()));

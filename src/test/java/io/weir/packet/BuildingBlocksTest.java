@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Calls functions of the data path in ways that no sequence of packets can. */
+/** Tests individual BPF functions in situations that no sequence of packets can produce. */
 @KernelTest
 class BuildingBlocksTest {
 

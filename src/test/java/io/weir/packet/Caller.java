@@ -206,7 +206,7 @@ final class Caller {
                 .answered(HELLO_TAKEN, RejectRows.answer(segment, ack).frame());
     }
 
-    /** Expects that a packet was turned into the first SYN to the target. */
+    /** Expects the data path to replace the step's packet with the first SYN to the target. */
     void calls(Step step) {
         step.counting(target, Count.SYNS).sent(story.forwarded(call(), target));
     }
@@ -267,12 +267,12 @@ final class Caller {
         connects(Outcome.ROUTED);
     }
 
-    /** The target's first 99 bytes. */
+    /** Returns the target's first data segment, which has 99 bytes. */
     Packet response() {
         return ofTarget(ACK | PSH, 0, stream.length, 99);
     }
 
-    /** The client's reply to {@link #response}. */
+    /** Returns the segment that the client sends after it has received {@link #response}. */
     Packet request() {
         return ofClient(ACK | PSH, stream.length, cookie + 100, window, NOTHING, ClientHello.noise(33));
     }

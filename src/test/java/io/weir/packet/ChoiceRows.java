@@ -184,7 +184,7 @@ final class ChoiceRows {
                 true);
     }
 
-    /** A source route for a role's network. Its host bits are left set, to test that the data path ignores them. */
+    /** Returns a source route for a host's network. The host bits are left set, to test that they are ignored. */
     private static Setup.SourceRoute route(Story story, int proxy, Role role, int bits4, int bits6, int group) {
         return new Setup.SourceRoute(proxy, role.address(story.family()), story.v4() ? bits4 : bits6, group, false);
     }

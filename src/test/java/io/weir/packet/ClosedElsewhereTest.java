@@ -38,8 +38,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests connections that close or are deleted while another node owns them, and the endpoint probes that detect
- * unreported closes.
+ * Tests connections that are closed or deleted while another node owns them. Also tests the TCP probes with which a
+ * node detects a close that its peer did not report.
  */
 @KernelTest
 class ClosedElsewhereTest extends SurroundedTest {
@@ -191,7 +191,7 @@ class ClosedElsewhereTest extends SurroundedTest {
                 .returns(flags, Tables.Flow::flags);
     }
 
-    /** Makes all flows five seconds idle, and runs expiry often enough for all endpoint probes. */
+    /** Lets all flows be idle for five seconds, runs the expiry timer, and returns how many TCP probes it requested. */
     private static int probesAfterSilence(Story story) {
         story.later(5);
         story.path().objects().startExpiry();

@@ -156,8 +156,8 @@ final class ContestRows {
     }
 
     /**
-     * The target still has the earlier connection and sends a challenge ACK (RFC 5961 section 4.2). The data path
-     * resets that connection and resends the SYN immediately.
+     * Makes the target answer the new SYN with a challenge ACK (RFC 5961 section 4.2), because it still has the earlier
+     * connection. Expects the data path to reset that connection and to resend the SYN immediately.
      */
     private static void displaces(Story story, Caller next, Caller earlier) {
         next.calls(next.hello(), Outcome.ROUTED);

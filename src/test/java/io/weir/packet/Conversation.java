@@ -24,7 +24,9 @@ final class Conversation {
 
     private static final byte[] RESPONSE = ClientHello.noise(90);
 
-    /** The part of the path that a packet is on. FED is for packets that the data path injects into its own host. */
+    /**
+     * The parts of the path that a packet can be on. FED is for packets that the data path has injected at its host.
+     */
     enum Leg {
         FROM_CLIENT,
         FED,
@@ -98,7 +100,7 @@ final class Conversation {
         }
     }
 
-    /** The target retransmits its unacknowledged bytes. It may send at any time, and closes after the client. */
+    /** Makes the target retransmit its unacknowledged bytes. The target sends its FIN only after the client's FIN. */
     void targetRepeats() {
         if (accepted) {
             int end = RESPONSE.length + (delivered() > stream.length ? 1 : 0);

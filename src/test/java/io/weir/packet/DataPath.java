@@ -102,7 +102,7 @@ public final class DataPath implements AutoCloseable {
         tables.limits(setup.limits());
     }
 
-    /** Changes the MAC of a role. */
+    /** Changes the MAC address of a test host in the kernel's neighbour table. */
     public void neighbour(Role role, Mac mac) {
         for (Family family : Family.values()) {
             surroundings.change("ip neighbour replace " + role.address(family) + " lladdr " + mac + " dev "
@@ -129,7 +129,7 @@ public final class DataPath implements AutoCloseable {
         last = null;
     }
 
-    /** Runs expiry as often as possible until the work completes. Throws if the work fails. */
+    /** Runs the flow expiry timer as often as possible until the work completes. Throws if the work fails. */
     void expireDuring(CompletableFuture<?> work) throws Exception {
         while (!work.isDone()) {
             objects.startExpiry(); // restarting the timer makes it scan the next slice sooner

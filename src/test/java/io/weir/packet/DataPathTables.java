@@ -149,7 +149,7 @@ public final class DataPathTables implements AutoCloseable {
             return address(FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET);
         }
 
-        /** The key of the client's packets. */
+        /** The lookup key (addresses, ports and protocol) of the packets that the client sends. */
         Tables.Key asked() {
             return new Tables.Key(
                     client(),
@@ -159,7 +159,7 @@ public final class DataPathTables implements AutoCloseable {
                     number(FlowAbi.Flow.PROTOCOL));
         }
 
-        /** The key of the target's packets. */
+        /** The lookup key (addresses, ports and protocol) of the packets that the target sends. */
         Tables.Key answered() {
             return new Tables.Key(
                     target(),
@@ -217,14 +217,14 @@ public final class DataPathTables implements AutoCloseable {
         };
     }
 
-    /** The number of confirmed flows, as expiry has counted them. */
+    /** Returns the number of flows past their handshake, as counted by the expiry timer. */
     public long flowCount() {
         try (Arena arena = Arena.ofConfined()) {
             return NodeAbi.Expiry.FLOWS.get(expiry(arena));
         }
     }
 
-    /** Overrides expiry's count of confirmed flows, and treats them all as TCP. Call it before expiry starts. */
+    /** Overwrites the expiry timer's flow count, treating all flows as TCP. Call it before the timer starts. */
     void pretend(long flows) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment expiry = expiry(arena);
@@ -234,7 +234,7 @@ public final class DataPathTables implements AutoCloseable {
         }
     }
 
-    /** The state of expiry. */
+    /** Reads the state of the flow expiry timer from its BPF map. */
     public MemorySegment expiry(Arena arena) {
         MemorySegment value = NodeAbi.Expiry.LAYOUT.allocate(arena);
         map(MapShape.EXPIRY).lookup(Installation.number(0, arena), value);

@@ -27,8 +27,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Random packet sequences in direct server return with a small table, while targets and tunnels change and forged SYNs
- * evict flows. One-way and two-way flow records share the table. The model predicts the output frame for each packet.
+ * Tests random packet sequences in direct server return against a model that predicts each output frame. Targets and
+ * tunnels change, and forged SYNs evict flows from a small table. The table holds flow records of both the one-way and
+ * the two-way kind.
  */
 @KernelTest
 class DirectReturnModelTest {

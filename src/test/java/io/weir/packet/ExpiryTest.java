@@ -228,8 +228,8 @@ class ExpiryTest extends SurroundedTest {
             story.handshake();
             story.path().objects().startExpiry();
             for (int i = 0; i < 4; i++) {
-                // Pause expiry: it could mark the flow as silent just as the packet arrives, and update the counter a
-                // moment later.
+                // Pause expiry. Otherwise it could mark the flow as idle just as the packet arrives, and the counter of
+                // active flows would be wrong for a moment.
                 rest(story, NodeAbi.EXPIRY_PAUSE_SECONDS);
                 story.later(Setup.TCP_MEMORY_SECONDS - 100);
                 story.asks(story.tcp(CLIENT, VIP, ACK));

@@ -27,8 +27,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Two processors handle packets of the same connections in sixteen buckets. Connections start and end constantly, so
- * records are reused while packets read them. No packet may go to a wrong target or be partly rewritten.
+ * Tests two CPUs that handle packets of the same connections in a flow table with sixteen buckets. Connections start
+ * and end constantly, so flow records are reused while packets read them. No packet may go to a wrong target or be
+ * partly rewritten.
  */
 @KernelTest
 class FlowRaceTest {

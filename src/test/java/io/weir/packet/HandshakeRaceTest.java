@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Two processors each get a copy of the SYN-ACK and the ACK of the same connections. The first handles them at XDP,
- * whose fast path reads the record without the lock. The second uses either XDP too, or TC, which has no fast path.
+ * Tests two CPUs that each get a copy of the SYN-ACK and the ACK of the same connections. The first CPU runs XDP, whose
+ * fast path reads the flow record without locking. The second runs either XDP or TC, which has no fast path.
  */
 @KernelTest
 class HandshakeRaceTest {
@@ -29,8 +29,8 @@ class HandshakeRaceTest {
     private static final int ROUNDS = 400;
 
     /**
-     * The number of client ports. It is small enough that one bucket holds all flows, even in IPv6, plus a duplicate
-     * that is adopted mid-stream.
+     * The number of client ports. One flow table bucket must hold all their flows, even in IPv6, plus one extra record
+     * that a duplicate packet may create.
      */
     private static final int PORTS = 7;
 

@@ -314,7 +314,7 @@ final class HandshakeRows {
         story.answers(synAck);
     }
 
-    /** Sends a SYN, then a SYN-ACK that arrives on the wrong interface. */
+    /** Sends a SYN, and then a SYN-ACK that arrives on the wrong interface. */
     static void unproven(Story story) {
         Packet syn = story.syn(CLIENT, VIP);
         story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));

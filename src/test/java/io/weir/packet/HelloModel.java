@@ -63,8 +63,8 @@ final class HelloModel {
     }
 
     /**
-     * Whether the data path may already connect to a target. It may do so early, once it can tell that the bytes match
-     * no route.
+     * Whether the data path is allowed to connect to a target yet. It may connect to the default target early, as soon
+     * as the bytes cannot match any SNI route.
      */
     boolean mayCall() {
         return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);

@@ -268,7 +268,7 @@ final class HelloRows {
                 }));
     }
 
-    /** The ports of the targets that a client's next connections get. */
+    /** Opens more connections from one client, and returns the target ports that they reach. */
     private static Set<Integer> chosen(Story story, Caller caller) {
         Set<Integer> ports = new HashSet<>();
         for (int i = 0; i < 10; i++) {

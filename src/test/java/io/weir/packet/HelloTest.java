@@ -206,7 +206,8 @@ class HelloTest extends SurroundedTest {
             Caller calling = reading.next();
             Caller repeating = calling.next();
             int end = reading.stream.length;
-            // Test the evictions one after another, because the records of two evicted connections could share a slot.
+            // Test one eviction at a time, because the data path could remember two evicted connections in the same
+            // slot.
             givesWayAfter(reading, 50, () -> {});
             story.client(reading.bytes(50, end)).answered(Reason.CONNECTION_UNKNOWN, reading.reset());
 
@@ -327,7 +328,7 @@ class HelloTest extends SurroundedTest {
         return countedOnce(conversation);
     }
 
-    /** Closes the connection. With no further losses, both streams must arrive completely. */
+    /** Closes the connection without further packet loss, and checks that both streams arrive completely. */
     private static Outcome closes(Conversation conversation, int length) {
         for (int round = 0; round < 20 && !conversation.isClosed(); round++) {
             if (round > 1) {
@@ -359,7 +360,7 @@ class HelloTest extends SurroundedTest {
         return conversation;
     }
 
-    /** Returns the next client port. Periodically checks for leaks and removes flows as expiry would. */
+    /** Returns the next client port. Every 100 calls, checks that nothing has leaked and clears the flows. */
     private int nextPort() {
         if (++connections % 100 == 0) {
             assertNothingWaits();

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  */
 final class Hellos {
 
-    /** The number of bytes that are buffered per connection. */
+    /** The size of the ClientHello buffer of one connection, in bytes. */
     static final int ROOM = 17408;
 
     static final int PLACES = 4096;
@@ -106,7 +106,7 @@ final class Hellos {
         return counted;
     }
 
-    /** The table slots of the connections that wait for a target. */
+    /** Returns the table slots of the SNI connections that are not connected to a target yet. */
     List<Integer> waiting() {
         List<Integer> places = new ArrayList<>();
         objects.map(MapShape.HELLO_SETS).forEach((key, set) -> {
@@ -121,7 +121,7 @@ final class Hellos {
         rewrite(hello -> TIMES.forEach(time -> time.set(hello, time.get(hello) - (long) (seconds * Setup.HZ))));
     }
 
-    /** Adjusts the jiffies per second so that the kernel's clock is in the middle of the given cookie period. */
+    /** Changes the configured jiffy rate so that the current time is in the middle of the given SYN cookie period. */
     void enterPeriod(int period) {
         BpfMap map = objects.map(MapShape.SETTINGS);
         try (Arena arena = Arena.ofConfined()) {
@@ -158,7 +158,7 @@ final class Hellos {
         }
     }
 
-    /** Simulates later SYNs overwriting the stored exact MSS of all cookies. */
+    /** Erases the exact MSS values that are stored for SYN cookies, as later SYNs would by overwriting them. */
     void forgetExactMss() {
         long offset = HelloLayouts.SET.field("exact_mss").offset();
         change(MapShape.HELLO_SETS, set -> set.asSlice(offset).fill((byte) 0));

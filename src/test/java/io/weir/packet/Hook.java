@@ -28,7 +28,7 @@ public enum Hook {
         DROPPED
     }
 
-    /** The meaning of a program's return value. */
+    /** Converts the return value of a BPF program at this hook to the action that it stands for. */
     public Verdict verdict(int action) {
         if (action == pass) {
             return Verdict.PASSED;

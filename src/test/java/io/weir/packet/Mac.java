@@ -15,7 +15,7 @@ public record Mac(long bits) {
         return bytes;
     }
 
-    /** The key of the address on an interface, as in {@code bpf/abi/abi.h}. */
+    /** Returns the BPF map key for this MAC address on an interface, as {@code bpf/abi/abi.h} defines it. */
     long localMacKey(int interfaceIndex) {
         return NodeAbi.localMacKey(interfaceIndex, Long.reverseBytes(bits) >>> 16);
     }

@@ -52,7 +52,7 @@ public record Packet(
     /** The offset of a fragment in bytes, and its "more fragments" flag. */
     public record Piece(int offset, boolean more) {}
 
-    /** A packet between two roles, as it arrives at the load balancer. */
+    /** Builds a packet from one test host to another, as it arrives at the load balancer. */
     public static Packet between(Family family, Role from, Role to, Transport transport) {
         return new Packet(
                 from.side().mac(),

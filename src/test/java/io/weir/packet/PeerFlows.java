@@ -35,7 +35,7 @@ public final class PeerFlows {
                 Duration.ZERO);
     }
 
-    /** The key of the client's packets. */
+    /** The lookup key (addresses, ports and protocol) of the packets that the client sends. */
     public static Tables.Key key(FlowRecord flow) {
         return new Tables.Key(
                 flow.client().address(),

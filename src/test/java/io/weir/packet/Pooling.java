@@ -126,13 +126,13 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
         });
     }
 
-    /** Clears the round robin positions, the loads and the stored clients. */
+    /** Clears the round robin positions, the target loads and the persistence entries. */
     static void forget(BpfObjects objects) {
         DataPath.deleteAll(objects.map(MapShape.PERSISTENCE));
         forgetAllButClients(objects);
     }
 
-    /** Clears everything but the stored clients, so that only persistence can keep a client on its server. */
+    /** Clears all load balancing state except the persistence entries, so that only those can decide the server. */
     static void forgetAllButClients(BpfObjects objects) {
         try (Arena arena = Arena.ofConfined()) {
             for (String name : List.of(MapShape.TURNS, MapShape.LOADS, MapShape.FIRST_CHOICES, MapShape.SAVED_SYNS)) {

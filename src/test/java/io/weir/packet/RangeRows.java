@@ -212,7 +212,7 @@ final class RangeRows {
                         .counting(Reason.PROMOTED));
     }
 
-    /** Another target at the address of OPEN_TARGET, with a port of its own. */
+    /** A second target that has the same address as OPEN_TARGET, but a fixed port. */
     private static final class Neighbour implements AutoCloseable {
 
         private static final int INDEX = 2 * Role.values().length + 1;
@@ -259,7 +259,7 @@ final class RangeRows {
                 .upTo(LAST);
     }
 
-    /** The client's packet to another port. */
+    /** Returns the client's packet with a different destination port. */
     private static Packet at(int port, Packet packet) {
         return packet.toward(packet.destination(), port);
     }

@@ -161,7 +161,7 @@ public record Setup(
         return (long) seconds * HZ + HZ / 4;
     }
 
-    /** The index of a role in the table of targets. */
+    /** Returns the index of a test host in the table of targets. */
     public static int index(Role role, Family family) {
         return 2 * role.ordinal() + family.ordinal();
     }

@@ -92,8 +92,8 @@ class ShadowRaceTest {
     }
 
     /**
-     * Adds replicated connections. Each is newer than the local connection of its port, and so replaces it if the
-     * targets differ.
+     * Adds replicated connections. Each is newer than the local connection from the same client port, and replaces that
+     * connection if their targets differ.
      */
     private static void tell(ShadowTable shadows, Family family, Random random) {
         for (int round = 0; round < ROUNDS; round++) {

@@ -182,8 +182,8 @@ final class SharedPortRows {
     }
 
     /**
-     * A client with a connection to VIP opens another one to OTHER_VIP from the same port. Returns its first packet, which went
-     * to TARGET.
+     * Opens a second connection from the same client port, this time to OTHER_VIP. Returns its SYN, which was sent to
+     * TARGET.
      */
     private static Packet begun(Story story) {
         otherVip(story);

@@ -29,8 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Random sequences of many connections that compete for few source ports, checked against a model. The data path picks
- * ports at random, so the model reads them from the SYNs and checks that they were available.
+ * Tests random sequences of connections that compete for a few NAT source ports, against a model. The data path picks
+ * ports at random, so the model reads each port from the SYN and checks that it was available.
  */
 @KernelTest
 class SourcePortModelTest {

@@ -52,7 +52,7 @@ class SourcePortRaceTest {
         }
     }
 
-    /** Each round also begins a handshake that is never completed, so that ports are taken from half-open flows. */
+    /** Opens connections. Each round also leaves one handshake incomplete, so that half-open flows lose their ports. */
     private long connect(Translated any) {
         long established = 0;
         for (int round = 0; round < ROUNDS; round++) {
@@ -67,7 +67,7 @@ class SourcePortRaceTest {
         return established;
     }
 
-    /** Sends a SYN, and repeats it after a challenge. Returns the SYN as the target receives it. */
+    /** Sends a SYN, and repeats it if it gets a challenge ACK. Returns the SYN as the target receives it. */
     private static Optional<byte[]> open(Translated connection) {
         Optional<byte[]> sent = pass(connection, Side.CLIENTS, connection.syn());
         if (sent.filter(frame -> Tcp.in(frame).flags() == ACK).isEmpty()) {
@@ -79,8 +79,8 @@ class SourcePortRaceTest {
     }
 
     /**
-     * Tries to complete the handshake. This can fail, because the other processor may take the source port at any time
-     * before the last packet.
+     * Tries to complete the handshake. This can fail, because the other CPU may take the NAT source port for its own
+     * connection before the final ACK.
      */
     private static boolean completes(Translated connection) {
         Packet synAck = connection.reply(connection.story().synAck(TARGET, connection.client()));

@@ -189,8 +189,7 @@ final class SourcePortRows {
                                     closedByTarget(low, 0x1000_0000);
                                     closedByTarget(high, 0x9000_0000);
                                     // The closed ports are not reused yet: a final ACK may be in flight.
-                                    story.client(any.of(FAR_CLIENT).syn())
-                                            .dropped(Reason.NO_SOURCE_PORT);
+                                    story.client(any.of(FAR_CLIENT).syn()).dropped(Reason.NO_SOURCE_PORT);
                                     story.later(1);
                                     for (Translated resting : List.of(high, low)) {
                                         Translated next = resting.of(FAR_CLIENT).fromPort(resting.port());

@@ -71,7 +71,7 @@ public final class Step {
         return this;
     }
 
-    /** Expects a new confirmed flow. */
+    /** Expects a flow to the target to become established. */
     public Step confirming(Role target) {
         return confirming(target, Setup.PROXY);
     }
@@ -82,7 +82,7 @@ public final class Step {
         return counting(target, Count.CONNECTIONS).counting(target, Count.ACTIVE);
     }
 
-    /** Expects that this node takes over a peer's flow, which does not count as a new connection. */
+    /** Expects this node to take over a replicated flow. The takeover does not count as a new connection. */
     public Step promoting(Role target) {
         flows++;
         return noting(Reason.PROMOTED).counting(target, Count.ACTIVE);

@@ -59,7 +59,7 @@ public final class Story {
         return path;
     }
 
-    /** Changes the configuration. */
+    /** Changes the configuration and writes it to the BPF maps. */
     public void node(UnaryOperator<Setup> change) {
         setup = change.apply(setup);
         path.install(setup);
@@ -70,7 +70,7 @@ public final class Story {
         path.install(setup, modes);
     }
 
-    /** Gives all listeners these options. */
+    /** Sets the load balancing options of all listeners. */
     void pool(Pooling pooling) {
         path.pool(pooling);
         path.install(setup);
@@ -178,7 +178,7 @@ public final class Story {
         return open;
     }
 
-    /** The client's packet as it must be sent to a target. */
+    /** Returns the expected form of a client's packet after it was translated and routed to the target. */
     public Packet forwarded(Packet packet, Role target) {
         return packet.toward(target).routed(target.side(), target);
     }
@@ -188,8 +188,8 @@ public final class Story {
     }
 
     /**
-     * The target's packet as it must be sent to a client, with the VIP as its source. At egress, the kernel's stack has
-     * already routed it.
+     * Returns the expected form of a target's packet on its way to the client, with the VIP as its source. At egress,
+     * the kernel's stack has already routed the packet.
      */
     public Packet returned(Packet packet, Role vip, Role client) {
         Packet translated = packet.outOf(vip);
@@ -217,7 +217,7 @@ public final class Story {
                 .sent(forwarded(ack, target));
     }
 
-    /** Sends a datagram, its answer and another datagram, which confirms the flow. */
+    /** Establishes a UDP flow by sending a request, its answer and a second request. */
     public void exchange() {
         asks(udp(Role.CLIENT, Role.VIP));
         answers(udp(Role.TARGET, Role.CLIENT));
@@ -234,12 +234,12 @@ public final class Story {
         }
     }
 
-    /** Sends a packet of TARGET, which must reach CLIENT. */
+    /** Sends a packet from TARGET, and expects it to reach CLIENT. */
     public void answers(Packet packet) {
         leaves(target(packet), returned(packet));
     }
 
-    /** Sends a packet of CLIENT, which must reach TARGET. */
+    /** Sends a packet from CLIENT, and expects it to reach TARGET. */
     public void asks(Packet packet) {
         client(packet).sent(forwarded(packet));
     }

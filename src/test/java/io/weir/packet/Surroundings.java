@@ -105,7 +105,9 @@ public final class Surroundings implements AutoCloseable {
                 """;
     }
 
-    /** The commands that add all directly connected roles as neighbours, except the silent ones. */
+    /**
+     * Returns the commands that add neighbour entries for the directly connected hosts, except the unresolvable ones.
+     */
     private static String neighbours() {
         StringBuilder lines = new StringBuilder();
         for (Role role : Role.values()) {

@@ -19,7 +19,8 @@ record SynOptions(int mss, boolean sack, int scale) {
     }
 
     /**
-     * The options as a host might encode them: unaligned, with timestamps between them, and with an end-of-list option.
+     * Returns the TCP options in an awkward but valid encoding: unaligned, with timestamps between them, and with an
+     * end-of-list option.
      */
     byte[] offered() {
         ByteBuffer bytes = ByteBuffer.allocate(20);
@@ -36,7 +37,7 @@ record SynOptions(int mss, boolean sack, int scale) {
         return bytes.array();
     }
 
-    /** The options as the data path encodes them. */
+    /** Returns the TCP options in the encoding that the data path uses. */
     byte[] written() {
         return ByteBuffer.allocate(12)
                 .putInt(0x02040000 | mss)

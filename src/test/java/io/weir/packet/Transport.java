@@ -35,7 +35,6 @@ public sealed interface Transport {
         return this;
     }
 
-    /** A TCP segment. */
     record Tcp(
             int sourcePort,
             int destinationPort,

@@ -159,7 +159,7 @@ class WaitingTest extends SurroundedTest {
         return pieces.get(index).frame();
     }
 
-    /** Simulates a fragment's return from the other end of the queue's interface pair. */
+    /** Simulates one pass of a waiting fragment through the interface pair that serves as the fragment queue. */
     private static TestRun.Result round(Story story, TestRun.Result before) {
         TestRun.Result after = poll(story, before);
         assertThat(after.action()).isEqualTo(SENT);

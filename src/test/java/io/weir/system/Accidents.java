@@ -82,7 +82,7 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         awaitNoAlarm();
     }
 
-    /** Applies a configuration and the content of its lists. */
+    /** Applies a configuration and writes its access list files. */
     private void change(Configuration next) {
         ListFiles lists = next.lists().orElseThrow();
         changeLists(lists, () -> {
@@ -94,7 +94,7 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         });
     }
 
-    /** Changes the lists while no listed client connects, so that each connection has exactly one correct result. */
+    /** Changes the access lists while their clients are paused, so that each connection has only one correct result. */
     private void changeLists(ListFiles next, Runnable change) {
         traffic.pauseListedClients();
         NEW_CONNECTIONS_SUCCEED.await(
@@ -201,7 +201,7 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         site.apply(good);
     }
 
-    /** Restarts the active node in a way that the seed chooses. A reboot also removes its data path and /run/weir. */
+    /** Restarts the active node in a randomly chosen way. A reboot also removes its BPF programs and /run/weir. */
     private void restart(Consumer<Node> start) {
         NodeEvents nodes = new NodeEvents(site, site.history);
         switch (site.scenario.choice(accident, 3)) {

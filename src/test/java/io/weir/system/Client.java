@@ -72,8 +72,8 @@ final class Client implements Runnable {
     private void open() throws IOException {
         Connection.Plan plan = connection.plan;
         int openMs = plan.isDenied() ? DENIED_MS : plan.service().has(Feature.SMALL_BACKLOG) ? PATIENT_MS : CONNECT_MS;
-        // Send everything in one segment. If a server drops the first segment after a SYN cookie, it answers the second
-        // one with an RST.
+        // Send everything in one segment. A server that uses SYN cookies may drop the first segment, and would then
+        // answer a second segment with an RST.
         ByteArrayOutputStream first = new ByteArrayOutputStream();
         plan.opening().serverName().map(ClientHello::of).ifPresent(first::writeBytes);
         first.writeBytes(new byte[] {Server.OPEN, (byte) (connection.id >> 8), (byte) connection.id});

@@ -49,7 +49,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     /** The number of the server that {@link Version#SERVER_REMOVED} omits. */
     static final int REMOVED = 1;
 
-    /** The address to which the named source resolves. No client has it. */
+    /** The address of the host name that a source route uses. No client has this address. */
     private static final Address NAMED_SOURCE = new Address(19, 99);
 
     /** The configurations that reloads and revisions switch between. */
@@ -79,7 +79,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return new Configuration(scenario, version, lists, has);
     }
 
-    /** The file of one node. */
+    /** Returns the text of one node's configuration file. */
     String file(int node, Path pins, Path birdSocket) {
         int net = scenario.serverNet();
         List<String> own = new ArrayList<>();
@@ -260,8 +260,8 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         if (route == Route.DEFAULT && service.isBackup(server)) {
             keys.add(":backup true");
         }
-        // The limit is high enough for all of a service's open connections, but is exceeded if closed ones are still
-        // counted.
+        // This limit is enough for a service's open connections. It is exceeded only if Weir keeps counting closed
+        // ones.
         if (service.has(MAX_CONNECTIONS)) {
             keys.add(":max-connections 40");
         }
@@ -276,7 +276,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                 : id;
     }
 
-    /** The lines of /etc/hosts. */
+    /** Returns the content of the nodes' /etc/hosts. */
     String hosts() {
         return Stream.concat(
                         scenario.services().stream()

@@ -94,18 +94,18 @@ final class Connection {
 
     final Plan plan;
 
-    /** The client's port, which no other connection of the trial has. */
+    /** The client's source port, which identifies the connection within a scenario run. */
     final int id;
 
     final double began;
 
-    // Written by the client.
+    // The client's thread writes the following fields.
     volatile double served = NEVER;
     volatile double clientEnded = NEVER;
     volatile Optional<String> failure = Optional.empty();
     volatile boolean timedOut;
 
-    // Written by the server.
+    // The server's thread writes the following fields.
     volatile int server = NO_SERVER;
     volatile Optional<InetSocketAddress> peer = Optional.empty();
     volatile Optional<ProxyHeader> header = Optional.empty();

@@ -66,7 +66,7 @@ final class Counts {
                                 sockets));
     }
 
-    /** Whether a connection belongs to the proxy and target of a row from the admin API. */
+    /** Whether a connection uses the proxy and the target of this entry in an admin API response. */
     static boolean belongsTo(Connection connection, JsonNode row) {
         Connection.Plan plan = connection.plan;
         return connection.server != Connection.NO_SERVER

@@ -6,7 +6,7 @@ import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.Set;
 
-/** Counts the pairs of features that were tested together in one service. */
+/** Counts which pairs of features were tested together in one service. */
 final class Coverage {
 
     private final Set<Set<Feature>> feasible = new HashSet<>();

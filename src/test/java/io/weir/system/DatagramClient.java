@@ -79,7 +79,7 @@ final class DatagramClient implements Runnable {
 
     private int receive(byte[] question) throws IOException {
         DatagramPacket answer = new DatagramPacket(new byte[2048], 2048);
-        do { // skips late answers to earlier questions
+        do { // skips late answers to earlier requests
             answer.setLength(2048);
             socket.receive(answer);
         } while (!Arrays.equals(answer.getData(), 0, 7, question, 0, 7));

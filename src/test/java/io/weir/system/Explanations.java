@@ -13,7 +13,10 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Asks {@code weir explain} about a connection, then opens it and compares. No other connection may begin meanwhile. */
+/**
+ * Checks that {@code weir explain} predicts what happens to the next connection. No other connection may begin between
+ * the prediction and that connection.
+ */
 record Explanations(Site site, Traffic traffic) {
 
     void check(Service service) {
@@ -56,8 +59,8 @@ record Explanations(Site site, Traffic traffic) {
         if (!answer.path("proxy").asText().equals(plan.proxy())) {
             return false;
         }
-        // Least connections also counts the handshakes of the last two seconds, so its choice can change with time
-        // alone.
+        // The least-connections algorithm also counts handshakes from the last two seconds, so its choice can change
+        // between the prediction and the connection.
         if (service.has(LEAST_CONNECTIONS)) {
             return true;
         }

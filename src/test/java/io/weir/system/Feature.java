@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** The features that a seed can choose, and which of them can be combined. */
+/** The features from which random scenarios are built, and the rules for combining them. */
 enum Feature {
     ONE_SWITCH(Kind.NETWORK),
     GATEWAY(Kind.NETWORK),
@@ -107,7 +107,7 @@ enum Feature {
     ROLLBACK_WITHOUT_DNS(Kind.ACCIDENT),
     RESTORE(Kind.ACCIDENT);
 
-    /** The kinds of features. The first four apply to a whole scenario, the others to a single service. */
+    /** The kinds of features. The first four kinds apply to a whole scenario, and the others to a single service. */
     enum Kind {
         NETWORK,
         SITE,
@@ -137,7 +137,9 @@ enum Feature {
 
     final Kind kind;
 
-    /** The proxy keys that select this feature, if they are constant. {@link Configuration} writes all others. */
+    /**
+     * The configuration text that enables this feature, if it is constant. Otherwise {@link Configuration} builds it.
+     */
     final String keys;
 
     Feature(Kind kind) {

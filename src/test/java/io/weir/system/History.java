@@ -36,13 +36,15 @@ final class History {
         MAY_BE_LOST,
         /** New connections may fail, or be lost without notice, because packets move to another node. */
         MOVING,
-        /** The choice of servers is changing: clients and UDP flows may move, and backups may serve. */
+        /**
+         * The set of usable servers is changing. Persistent clients and UDP flows may move, and backups may be used.
+         */
         POOL_CHANGES,
-        /** Matching connections must not be opened. */
+        /** Weir must not let the matching connections be established. */
         FORBIDDEN
     }
 
-    /** A time span in which a rule applies to some connections. It starts when it is created. */
+    /** A time span in which a {@link Rule} applies to some connections. The span starts when this object is created. */
     final class Period {
         final double from = now();
         private final Rule rule;
@@ -83,7 +85,7 @@ final class History {
     private final List<Period> periods = new CopyOnWriteArrayList<>();
     private final List<String> events = new CopyOnWriteArrayList<>();
 
-    /** Seconds since the trial began. */
+    /** Returns the seconds since the scenario run began. */
     double now() {
         return (System.nanoTime() - start) / 1e9;
     }

@@ -78,7 +78,7 @@ record Judge(History history) {
         }
         InetSocketAddress peer = one.peer.orElseThrow();
         List<Address> allowed = new ArrayList<>(service.sourceAddresses());
-        // While the VIP moves, a node may not yet know that it has the VIP, and then uses the host's address as the
+        // Just after a failover, a node may not have noticed the VIP yet. It then uses its own address as the NAT
         // source.
         if (service.has(NO_ADDRESS) && history.openedIn(Rule.MOVING, one)) {
             allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));

@@ -121,7 +121,7 @@ final class Network {
                 .collect(Collectors.joining("\n")));
     }
 
-    /** Disables offloads, because XDP on a veth needs complete frames. */
+    /** Disables offloads if the scenario uses XDP, because XDP on a veth needs complete frames. */
     private void asWire(Link link) {
         if (scenario.has(XDP_NATIVE) || scenario.has(XDP_GENERIC)) {
             link.withoutOffloads();
@@ -237,8 +237,8 @@ final class Network {
     }
 
     /**
-     * Fills the link's queue with 0.4 s of data. Otherwise the first handshakes would pass without delay and fill the
-     * backlog before the other SYNs arrive.
+     * Fills the link's queue with 0.4 s of data, so that all SYNs reach the server before any handshake completes.
+     * Otherwise the first handshakes would fill the server's backlog.
      */
     private static Void fillQueue() throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {

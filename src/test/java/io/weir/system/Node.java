@@ -173,7 +173,7 @@ final class Node {
         processes.getLast().stop();
     }
 
-    /** The result that {@code weir-ready} gives to keepalived. */
+    /** Whether {@code weir-ready} tells keepalived that this node may hold the VIPs. */
     boolean mayHaveVips() {
         String name = pins().toString().substring(1).replace("/", "%2f");
         try {

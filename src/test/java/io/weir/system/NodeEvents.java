@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Events that affect nodes. Each event ends with all nodes running and in sync. */
+/** The test events that affect load balancer nodes. Each event ends with all nodes running and in sync. */
 record NodeEvents(Site site, History history) {
 
     private static final Duration HANDOVER = Duration.ofSeconds(30);

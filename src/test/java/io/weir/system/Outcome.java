@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The result of a trial.
+ * The result of one scenario run.
  *
- * @param details all connections and the nodes' logs and reports, if the trial failed
+ * @param details all connections and the nodes' logs and reports, if the run failed
  */
 record Outcome(
         Scenario scenario,

@@ -30,7 +30,7 @@ record ServerEvents(Site site, History history, int server) {
     private static final Duration NOTICE = Duration.ofSeconds(12);
     private static final Duration DRAIN_TIME = Duration.ofSeconds(30);
 
-    /** The server crashes, or only closes its listeners as a full database does. */
+    /** Makes the server crash, or only close its listening sockets as an overloaded database does. */
     void fail(boolean crashes) {
         history.log("server " + server + (crashes ? " dies" : " stops listening"));
         List<Connection> open = established();

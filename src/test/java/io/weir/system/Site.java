@@ -95,7 +95,7 @@ final class Site {
         server(service, number).listen(host);
     }
 
-    /** Whether programs on a node's host may use the VIPs. */
+    /** Whether clients that run on this node's host can currently connect to the VIPs. */
     boolean isInService(Node node) {
         return inService.contains(node);
     }
@@ -114,7 +114,7 @@ final class Site {
                 .findFirst();
     }
 
-    /** The first problem that any running node has. */
+    /** Applies a check to each running node, and returns the first problem found. */
     Optional<String> onAnyNode(Function<Node, Optional<String>> problem) {
         return nodes.stream()
                 .filter(Node::isPowered)

@@ -144,7 +144,7 @@ class SystemScenariosTest {
         assertThat(Scenario.of(whole.seed()).keep(smallest.parts())).isEqualTo(smallest);
     }
 
-    /** Simulates a trial of a product in which backup targets do not survive a failover. */
+    /** Simulates a scenario run with a bug in which backup targets do not survive a failover. */
     private static Outcome trial(Scenario scenario) {
         List<Violation> violations = scenario.services().stream()
                 .filter(service -> service.has(Feature.BACKUP) && service.has(Feature.POWER_OFF))

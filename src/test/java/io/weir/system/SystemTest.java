@@ -28,7 +28,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Runs one seed for each kind of network. {@code ./weir system-test} runs any number of other seeds. */
+/** Runs one random scenario for each network topology. {@code ./weir system-test} runs any number of others. */
 @LabTest
 class SystemTest {
 
@@ -46,7 +46,7 @@ class SystemTest {
                 .as("seed %d has another scenario now: choose one with %s", seed, features)
                 .anyMatch(service -> service.features().containsAll(features)));
 
-        // Trials mostly wait, so they run side by side.
+        // Run the scenarios in parallel, because they spend most of their time waiting.
         List<CompletableFuture<Outcome>> trials = SEEDS.keySet().stream()
                 .map(seed -> CompletableFuture.supplyAsync(
                         () -> Trial.run(Scenario.of(seed), ROOT), Thread.ofPlatform()::start))

@@ -135,7 +135,7 @@ final class Trial {
         site.awaitSync();
     }
 
-    /** Many clients arrive while the servers are busy. They must wait, and then be served. */
+    /** Connects many clients while the servers accept nothing. The clients must wait and then be served. */
     private void burst(List<Service> services) {
         history.log("a burst of clients for busy servers");
         // Relax the persistence check during the burst, because a SYN retry moves a client to another server.

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Moves the VIPs as keepalived does, without preemption. A real keepalived also moves them when the machine stalls,
- * which the test could not distinguish from a fault.
+ * Simulates keepalived without preemption. The real keepalived is not used because it also moves the VIPs when the test
+ * machine stalls, which would look like a bug.
  */
 final class Vrrp implements Steering {
 

@@ -14,7 +14,7 @@ public final class BuiltProgram {
 
     private BuiltProgram() {}
 
-    /** The command line as separate arguments. */
+    /** Returns the command line that runs weir with these arguments, as a list. */
     public static List<String> words(String... arguments) {
         return wordsOf(ROOT, arguments);
     }

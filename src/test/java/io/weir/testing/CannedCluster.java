@@ -23,7 +23,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** A cluster without real peers: it has none at first, and two after {@link #join}. */
+/** A fake cluster. It has no peers at first, and two peers after {@link #join}. */
 public final class CannedCluster implements Cluster {
 
     public static final NodeId SELF = new NodeId("lb-1");
@@ -45,7 +45,7 @@ public final class CannedCluster implements Cluster {
         behind = Set.of(peers);
     }
 
-    /** These peers die during the synchronisation. */
+    /** Makes these peers die during the synchronisation. */
     public void lose(NodeId... peers) {
         gone = Set.of(peers);
     }

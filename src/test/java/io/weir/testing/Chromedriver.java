@@ -38,7 +38,7 @@ public final class Chromedriver implements AutoCloseable {
         this.url = url;
     }
 
-    /** Where the browser runs: here, or in another network namespace. */
+    /** The network namespace in which the browser runs. */
     public interface Place {
 
         /** The network namespace of this process. */
@@ -58,10 +58,10 @@ public final class Chromedriver implements AutoCloseable {
             }
         };
 
-        /** The command line that runs a program in this place. */
+        /** Returns the command line that runs a program in this network namespace. */
         List<String> words(List<String> program);
 
-        /** Runs work on a thread in this place. */
+        /** Runs work on a thread in this network namespace. */
         <T> T in(Callable<T> work);
     }
 

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.logging.Filter;
 
-/** A data path that knows no listener, and in which a trace is running already. */
+/** A fake data path that has no listeners and always reports that a trace is already running. */
 public final class FakeInspection implements Inspection {
 
     @Override

@@ -67,7 +67,7 @@ public final class MemoryDataplane implements Dataplane {
     /** The successful writes. */
     public final Queue<Write> writes = new ConcurrentLinkedQueue<>();
 
-    /** Selects writes that fail. */
+    /** Selects the writes that are to fail. */
     public volatile Predicate<Write> refuses = write -> false;
 
     /** The error message of a failed write. */
@@ -103,9 +103,9 @@ public final class MemoryDataplane implements Dataplane {
     }
 
     /**
-     * Creates a data path that checks after each write that no entry refers to a missing one. Use it only with engines
-     * that run on the test's thread: on an engine's own thread, the error would end that thread and block its callers
-     * forever.
+     * Creates a data path that checks after each write that no entry refers to a missing entry. Use it only with an
+     * engine that runs on the test's thread. On the engine's own thread, a failed check would end that thread and block
+     * its callers forever.
      */
     public static MemoryDataplane strict() {
         return new MemoryDataplane(true, Map.of());

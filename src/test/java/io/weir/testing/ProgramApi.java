@@ -46,7 +46,7 @@ public final class ProgramApi {
         lines().forEach(IO::println);
     }
 
-    /** The members, sorted. */
+    /** Returns all members of the API in sorted order. */
     public static SortedSet<String> lines() {
         SortedSet<String> lines = new TreeSet<>();
         Deque<String> open = new ArrayDeque<>(ROOTS);

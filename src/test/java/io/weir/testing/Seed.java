@@ -38,12 +38,12 @@ public final class Seed {
                 PROPERTY, IS_CI ? IN_CI : ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE));
     }
 
-    /** The command that repeats a run. */
+    /** Returns a hint that tells the user how to repeat a run with this seed. */
     public static String replay(long seed) {
         return "replay with --seed " + seed;
     }
 
-    /** Makes a generator. Seeds are mixed first, because neighbouring seeds would give similar first numbers. */
+    /** Creates a random generator. The seed is scrambled first, because adjacent seeds give similar first numbers. */
     public static Random random(long seed) {
         return new Random(new SplittableRandom(seed).nextLong());
     }

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The configuration as the model uses it: finds the listener, the source route and the target of a new flow. */
+/** Models how the data path chooses the listener, the source route and the target of a new flow. */
 final class Choice {
 
     private final Setup setup;

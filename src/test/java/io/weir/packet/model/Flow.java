@@ -31,7 +31,7 @@ final class Flow {
     static final Set<State> CONFIRMED = EnumSet.of(State.ESTABLISHED, State.CLOSING);
     static final Set<State> SHADOWED = EnumSet.of(State.SHADOWED);
 
-    /** The key of the client's packets. */
+    /** The lookup key (addresses, ports and protocol) of the packets that the client sends. */
     final Key key;
 
     int proxy;
@@ -45,7 +45,7 @@ final class Flow {
      * Whether a packet with the target's source address has arrived on an interface that does not lead to the target.
      */
     boolean unproven;
-    /** Whether the target also has a direct connection with the client's port. */
+    /** Whether the same client port also has a direct connection to the target that bypasses Weir. */
     boolean another;
 
     long seen;
@@ -57,7 +57,7 @@ final class Flow {
     final long[] packets = new long[2];
     final long[] bytes = new long[2];
     int bucket;
-    /** The eviction order: flows with higher values are evicted later, and 0 means never. */
+    /** The flow's position in the eviction order. Higher values are evicted later, and 0 is never evicted. */
     long turn;
 
     Flow(Key key, int proxy, IpAddress address, int port, State state) {
@@ -68,7 +68,7 @@ final class Flow {
         this.state = state;
     }
 
-    /** The key of the target's packets. */
+    /** The lookup key (addresses, ports and protocol) of the packets that the target sends. */
     Key answer() {
         return new Key(address, port, key.source(), key.sourcePort(), key.protocol());
     }
@@ -81,7 +81,7 @@ final class Flow {
         return states.contains(state);
     }
 
-    /** State and flags, which change together. */
+    /** A flow's state and flags, which are always updated together. */
     record Standing(State state, int flags) {
 
         /**

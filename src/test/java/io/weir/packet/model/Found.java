@@ -1,4 +1,4 @@
 package io.weir.packet.model;
 
-/** The flow of a packet, whether the packet is a reply, and whether the flow is confirmed. */
+/** The result of a flow lookup. {@code confirmed} means that the flow is past its handshake. */
 record Found(Flow flow, boolean reply, boolean confirmed) {}

@@ -82,7 +82,7 @@ final class Histories {
         this.portsApart = chance(50) ? 100 : 0;
     }
 
-    /** A random non-empty subset of the roles. With few roles, each flow gets more packets. */
+    /** Returns a random non-empty subset. Fewer hosts mean that each flow gets more packets. */
     private <T> List<T> some(T[] of) {
         List<T> shuffled = new ArrayList<>(List.of(of));
         Collections.shuffle(shuffled, random);
@@ -206,7 +206,7 @@ final class Histories {
         return (seconds == 1 ? 20 : seconds) * 1000;
     }
 
-    /** Keeps a sent frame, so that a later ICMP error can quote it. */
+    /** Remembers an outgoing frame, so that a later ICMP error can quote it. */
     void left(byte[] frame) {
         left.add(frame);
         if (left.size() > 20) {
@@ -229,7 +229,7 @@ final class Histories {
         return kind < 50 ? fromTarget(model) : fromClient();
     }
 
-    /** The kinds of flow reports that peers send. */
+    /** The kinds of messages in which peers report their flows. */
     enum What {
         CARRIES,
         ENDED,
@@ -245,9 +245,7 @@ final class Histories {
         }
     }
 
-    /**
-     * A peer's report about a flow of one of the clients. Its target is random, and occasionally not configured here.
-     */
+    /** Returns a random flow report from a peer. The flow's target is occasionally unknown to this node. */
     Word word() {
         Role client = clients.get(random.nextInt(clients.size()));
         Role vip = vips.get(random.nextInt(vips.size()));
@@ -270,10 +268,7 @@ final class Histories {
                 chance(30) ? PeerFlows.idle(flow, Duration.ofSeconds(7)) : flow);
     }
 
-    /**
-     * In half of the histories, each VIP has its own client ports. In the others, one client port can reach one target through
-     * two VIPs.
-     */
+    /** Picks a client port. In half of the sequences, each VIP has its own ports; in the rest, all VIPs share them. */
     private int clientPort(Role vip) {
         return 40000 + portsApart * Arrays.asList(VIPS).indexOf(vip) + random.nextInt(ports);
     }
@@ -412,7 +407,7 @@ final class Histories {
         return new Arrival(fromTargets, fromTargets ? Side.SERVERS : Side.CLIENTS, mutated(packet.frame()));
     }
 
-    /** Sometimes changes the frame: a wrong field, a missing end, or additional bytes. */
+    /** Randomly corrupts some frames by changing a field, truncating the frame, or appending bytes. */
     private byte[] mutated(byte[] frame) {
         if (!chance(15)) {
             return frame;

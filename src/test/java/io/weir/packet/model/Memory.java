@@ -78,7 +78,7 @@ final class Memory {
         return table.ofTarget(flow.answer(), Flow.HALF_OPEN, now) != null;
     }
 
-    /** Whether the target already has a connection with the client's port through another VIP. */
+    /** Whether this client port already has a connection to the same target through another VIP. */
     boolean isTaken(Flow flow) {
         Flow standing = table.ofTarget(flow.answer(), Flow.CONFIRMED, now);
         return standing != null && standing.state == State.ESTABLISHED && !isSameVip(standing.key, flow.key);
@@ -174,7 +174,7 @@ final class Memory {
         ALREADY,
         /** The flow table is full. */
         FULL,
-        /** The target already has a connection with the client's port through another VIP. */
+        /** This client port already has a connection to the same target through another VIP. */
         TAKEN
     }
 

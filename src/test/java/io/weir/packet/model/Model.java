@@ -117,7 +117,7 @@ final class Model {
         return new PieceKey(packet.source, packet.destination, packet.identification, packet.protocol);
     }
 
-    /** The confirmed flow of a packet, or null. */
+    /** Returns the packet's flow if that flow is past its handshake, or else null. */
     private Found known(Hook hook, Reading packet) {
         Flow flow = null;
         if (hook != Hook.EGRESS && choice.isListened(packet.destinationPort, packet.protocol)) {

@@ -8,7 +8,7 @@ import io.weir.packet.Tables.State;
 import io.weir.packet.model.Model.Outcome;
 import java.util.Set;
 
-/** Models how a packet is sent, what prevents that, and the reverse path check. */
+/** Models how the data path sends a packet, when it cannot, and how it checks the reverse path. */
 final class Output {
 
     /** The reason codes with which the kernel resolves the next hop's MAC address and then sends the packet. */

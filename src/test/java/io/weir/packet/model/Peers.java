@@ -17,8 +17,8 @@ final class Peers {
     }
 
     /**
-     * Whether a peer's flow shares its client port and target with a flow to another VIP. It is then unspecified which
-     * flow a target's packet belongs to.
+     * Whether a peer's flow has the same client port and target as a flow to another VIP. A reply from the target would
+     * then match both flows.
      */
     boolean isAmbiguous(FlowRecord flow) {
         Flow told = flow(flow);

@@ -50,7 +50,7 @@ final class Quote {
         return destination;
     }
 
-    /** The key of the answer to the quoted packet. */
+    /** Returns the lookup key of the quoted packet with its source and destination swapped. */
     Key answer() {
         return new Key(destination, packet.frame.u16(transport + 2), source, packet.frame.u16(transport), protocol);
     }

@@ -36,7 +36,7 @@ final class Table {
         return find(flow -> flow.key.equals(packet), states, now);
     }
 
-    /** The flow of a target's packet. */
+    /** Returns the flow that matches a target's packet, if it is in one of these states. */
     Flow ofTarget(Key packet, Set<State> states, long now) {
         return find(flow -> flow.answer().equals(packet), states, now);
     }

@@ -105,10 +105,7 @@ final class Unconfirmed {
         return new Found(shadowed, false, confirm(packet, shadowed, false));
     }
 
-    /**
-     * Whether a client's packet belongs to a newer connection that started on this node. Connections adopted mid-stream
-     * do not count.
-     */
+    /** Whether a client's packet belongs to a newer connection whose SYN this node has seen. */
     boolean isBegunAnew(Reading packet) {
         Flow half = memory.table.ofClient(packet.key(), Flow.HALF_OPEN, memory.now);
         if (half == null || isPickedUp(half)) {
@@ -207,8 +204,8 @@ final class Unconfirmed {
     }
 
     /**
-     * Handles a retransmission of the client's first packet. Another target is chosen if the current one is
-     * unavailable, or already has a connection with the client's port, directly or through another VIP.
+     * Handles a retransmission of the client's first packet. Another target is chosen if the current target is
+     * unavailable, or already has a connection from this client port.
      */
     private Found resume(Setup.Listener listener, Reading packet, Flow half, int chosen) throws Refusal {
         boolean isSyn = packet.protocol == TCP;
@@ -276,7 +273,7 @@ final class Unconfirmed {
     }
 
     /**
-     * Marks a flow as established because of this packet, and returns whether that succeeded.
+     * Completes a flow's handshake because of this packet, and returns whether that succeeded.
      *
      * @throws Refusal if the packet is from the client, and the target's replies would match more than one flow
      */
