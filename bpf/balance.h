@@ -55,7 +55,7 @@ static __always_inline enum step begin_flow(hook_context *context, struct scratc
 
 /*
  * Runs the pipeline and returns the packet's verdict. At egress only replies are translated. The egress parameter is a
- * compile-time constant, so the egress program contains none of the steps for requests.
+ * compile-time constant, so the egress program contains none of the steps for clients' packets.
  */
 static __always_inline int balance(hook_context *context, struct scratch *scratch, bool egress)
 {

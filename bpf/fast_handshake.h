@@ -23,8 +23,8 @@ static __always_inline bool parse_handshake(hook_context *context, struct packet
 	    is_special_in(settings, packet->interface) || !parse_plain(context, packet))
 		return false;
 	/*
-	 * A request whose source port is a target's port could also be a reply. Leave it to balance(), which looks up both
-	 * directions.
+	 * A packet to a listener could also be a reply if its source port is a target's port. Leave such a packet to
+	 * balance(), which looks up both directions.
 	 */
 	return direction == DIRECTION_REPLY || !from_target_port(&packet->key);
 }

@@ -14,7 +14,10 @@
  * 7 of 10 cases a target that has 1 %.
  */
 #define OTHER_SLOTS 128
-#define OTHER_MEMBERS 16 /* group members tried after the slots; more than any one host has in a group */
+/*
+ * The group's targets that are tried in order if the slots yield none. No single host has this many targets in a group.
+ */
+#define OTHER_MEMBERS 16
 
 #define NO_TARGET -1
 

@@ -84,7 +84,7 @@ __noinline bool trace_find_listener(struct scratch *scratch)
 
 /*
  * Fills in the trace's endpoints for the parsed packet. Returns false if the packet belongs to no flow or listener. At
- * egress only replies match, because requests were already traced at ingress.
+ * egress only replies match, because clients' packets were already traced at ingress.
  */
 static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 {

@@ -136,8 +136,8 @@ __noinline enum bind_step find_sender(struct scratch *scratch, struct hello_scra
 }
 
 /*
- * Parses the packet, and returns the first step. If that step needs the connection's entry in the hello table, this
- * function also locks the entry's set and looks the entry up.
+ * Parses the packet, and returns the first step. If that step needs the connection's struct hello, this function also
+ * takes the lock and looks the connection up.
  */
 __noinline enum bind_step classify_packet(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {

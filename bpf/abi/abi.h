@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Every struct that the data path shares with user space (the "node"). The node reads their layouts from the BTF of
- * weir_abi.bpf.c, so a new struct or enum must be named there. Maps are pinned in a directory that is named by the hash
- * of these layouts: a map with another layout is never reused. Its contents are copied to a new map instead.
+ * Every struct that the data path shares with user space (the "node"). The node reads the layouts from the BTF of
+ * weir_abi.bpf.c, so a new struct or enum must be listed there. Maps are pinned in a directory that is named after a
+ * hash of these layouts, so a map with a different layout is never reused. Its contents are copied to a new map
+ * instead.
  *
  * Rules:
  * - Types have a fixed width and padding is explicit. There are no bitfields, and nothing is packed.

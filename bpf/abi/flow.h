@@ -153,8 +153,8 @@ WEIR_ASSERT_SIZE(struct flow_addresses, 64);
 
 /*
  * A bucket of the flow table. The table is set-associative, like a CPU cache: a bucket has 30 positions ("ways"), each
- * for one record. A flow with an IPv6 address takes an even way and the next one. The tags precede the records, nearly
- * always in the same page, which saves a TLB miss.
+ * for one record. A flow with an IPv6 address takes two adjacent positions, of which the first is even. The hash tags
+ * are stored before the records, nearly always in the same memory page, which saves a TLB miss.
  */
 struct flow_bucket {
 	__u16 tag[FLOW_WAYS];	    /* for each record, 16 bits of the hash of the client's address and port; 0: the position is free */

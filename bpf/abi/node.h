@@ -103,7 +103,7 @@ struct settings {
 	__u32 port_sets;  /* the number of sets in the index of source ports; 0: there is no index */
 	__u64 ranges;	  /* bit n is set if some listener's port range overlaps the ports from 1024 * n to 1024 * n + 1023 */
 	__u64 hash_key[2]; /* with SETTINGS_KEYED: the secret key for target selection, the same on all nodes of a cluster */
-	__u64 namespace;  /* the cookie of the node's network namespace */
+	__u64 namespace;  /* the cookie of the daemon's network namespace */
 	__u32 ports_first; /* the first port of the range for source NAT; the range wraps from 65535 to 1024 */
 	__u32 ports_count;
 	__u32 port_share;  /* this node uses only the source ports for which port % port_shares == port_share */

@@ -36,7 +36,7 @@ enum reason {
 	REASON_FORWARDING_OFF = 13,	/* passed rewritten: forwarding is off on the interface */
 	REASON_NOT_REDIRECTABLE = 14,	/* passed rewritten: the route has an encapsulation, which only the kernel can add */
 	REASON_MTU_EXCEEDED = 15,	/* passed rewritten: the packet exceeds the path MTU; the kernel fragments it or sends an ICMP error */
-	REASON_TTL_EXCEEDED = 16,	/* passed rewritten: a request's TTL has run out; the kernel sends an ICMP error */
+	REASON_TTL_EXCEEDED = 16,	/* passed rewritten: the TTL of a client's packet has run out; the kernel sends an ICMP error */
 	REASON_REPLY_MTU_EXCEEDED = 17,	/* passed: a reply with DF exceeds the path's MTU; the kernel sends the target an ICMP error */
 	REASON_REPLY_TTL_EXCEEDED = 18,	/* passed: a reply's TTL has run out; the kernel sends the target an ICMP error */
 	REASON_IP_OPTIONS = 19,		/* passed rewritten: the packet has IPv4 options or a hop-by-hop header, which the kernel must process */

@@ -155,11 +155,11 @@ static __always_inline struct flow *match_established(struct flow *flow, const s
 	if (word != key->word)
 		return NULL;
 	end = word_at(flow, offsetof(struct flow, vip));
+	/*
+	 * Full-NAT replies go to the translated source and DSR replies bypass this host, so neither can
+	 * match.
+	 */
 	if (direction == DIRECTION_REPLY && flow->source)
-		/*
-		 * Replies of full NAT and DSR flows are never addressed to the client at this host, so they cannot
-		 * match.
-		 */
 		return NULL;
 	if (direction == DIRECTION_REPLY)
 		end = end >> 48 << 48 | client_of(word_at(flow, offsetof(struct flow, address)));

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Inserts, reads, writes and frees flow records under their bucket's lock. Half-open and replicated flows are always
- * changed this way, by working on a copy in a struct flow_entry. To keep the lock brief, a record is found without the
- * lock and only verified under it.
+ * changed under the lock, by way of a copy in a struct flow_entry. To hold the lock only briefly, a record is found
+ * without the lock and then verified under it.
  */
 #ifndef WEIR_FLOW_RECORD_H
 #define WEIR_FLOW_RECORD_H

@@ -65,8 +65,8 @@ static __always_inline bool same_client(__u64 word, __u64 other)
 
 /*
  * Validates a lock-free read, like a seqlock's retry check: the record must still belong to the client in "word". The
- * caller must compute "digest" from every field that it has read. That data dependency makes the CPU reload the first
- * word only after those fields, even on arm64.
+ * caller must compute "digest" from every field that it has read. That data dependency makes the CPU reload the
+ * record's client only after it has read those fields, even on arm64.
  */
 static __always_inline bool flow_is_unchanged(const struct flow *flow, __u64 word, __u64 digest)
 {

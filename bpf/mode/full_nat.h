@@ -46,9 +46,10 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * A local target may be its own client, as when a Kubernetes node calls its own API server. Such a flow needs a
-	 * translated source. Otherwise, after the VIP has moved to a peer, the requests would come back with this host's own
-	 * address as their source and be dropped. Loopback clients are exempt, because their packets never leave this host.
+	 * A target on this host may be its own client, as when a Kubernetes node calls its own API server. Such a flow
+	 * needs a translated source. Otherwise, after the VIP has moved to a peer, the peer would forward the client's
+	 * packets back here with this host's address as their source, and the kernel would drop them. Loopback clients
+	 * are exempt, because their packets never leave this host.
 	 */
 	if (is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);

@@ -81,7 +81,7 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 /*
  * Records a client's FIN; call this before the FIN is applied to the flow. A target that closes last is recognized by
  * its acknowledgment of the client's FIN. That is reliable only if all of the client's FINs had the same sequence
- * number and the flow is not spliced. The bit GUARD_FIN_TRUSTED records whether both conditions hold.
+ * number and the flow is not SYN-proxied (spliced). GUARD_FIN_TRUSTED records whether it is reliable for this flow.
  */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {

@@ -37,7 +37,7 @@ enum port_cost {
 	PORT_TIME_WAIT, /* the target has the port in TIME-WAIT, so the new connection cannot use TCP timestamps */
 	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
 	PORT_MAY_COLLIDE,
-	PORT_SILENT, /* a connection is ended that is idle beyond its timeout, or that its client has reset */
+	PORT_SILENT, /* a connection that has timed out or was reset by its client is ended */
 	PORT_HALF_OPEN, /* an incomplete handshake is aborted; that handshake may have been forged anyway */
 	PORT_BUSY,
 };
@@ -101,8 +101,8 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /*
- * Whether the entry's source address and port belong to a listener, so that replies would be mistaken for requests. A
- * listener's port range conflicts only on that listener's VIP.
+ * Whether a listener uses the entry's translated source address and port. If so, the target's replies would be mistaken
+ * for clients' packets. A listener's port range conflicts only on that listener's VIP.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -200,9 +200,9 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Ends the flow that uses a source port, if the cost of doing so is at most "most". The parameter "id" is NO_FLOW, or a
- * flow from a peer or an upgrade that needs exactly this port. That flow is never ended here, and it displaces any flow
- * that is not established, whatever the cost.
+ * Ends the flow that uses a source port, if the cost of doing so does not exceed "most". The parameter "id" is NO_FLOW,
+ * or a flow from a peer or an upgrade that needs exactly this port. That flow is never ended here, and it displaces any
+ * flow that is not established, whatever the cost.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -232,7 +232,7 @@ static __always_inline bool is_own_vip(const struct flow_entry *entry)
 
 /*
  * Whether the new flow's first packet is a SYN whose source address has not been verified. Returns false for UDP, which
- * cannot be challenged, and for a spliced flow, whose client has already returned a SYN cookie.
+ * cannot be challenged, and for a SYN-proxied flow, whose client has already returned a SYN cookie.
  */
 static __always_inline bool lacks_proof(struct scratch *scratch)
 {

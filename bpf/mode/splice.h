@@ -120,7 +120,7 @@ static __always_inline __u32 splice_blocks(hook_context *context, __u32 transpor
 	return at & 1 ? __builtin_bswap16(checksum_fold(delta)) : delta;
 }
 
-/* Translates the sequence numbers, window and SACK blocks of a spliced flow. Returns the delta of the checksum. */
+/* Translates the sequence numbers, window and SACK blocks of a SYN-proxied flow. Returns the checksum delta. */
 __noinline int splice_packet(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
 	struct tcphdr *tcp;

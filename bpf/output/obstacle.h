@@ -79,10 +79,11 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Whether a reply that needs the kernel's stack is passed to the stack untranslated. That is done in three cases.
- * First, the stack will not forward the reply, so its ICMP error must go to the target and not to the VIP. Second,
- * weir_egress will translate the reply on the outgoing interface. Third, the VIP is an address of this host, so the
- * kernel would drop a translated reply as a martian.
+ * Whether a reply that needs the kernel's stack is passed to the stack untranslated. That is done in three cases:
+ *
+ * - The stack will not forward the reply, so its ICMP error must go to the target and not to the VIP.
+ * - weir_egress will translate the reply on the outgoing interface, and no tunnel header will hide the reply from it.
+ * - The VIP is an address of this host, so the kernel would drop a translated reply as a martian.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)

@@ -22,7 +22,8 @@
 #include "output/reverse_path.h"
 #include "proxy/segment.h"
 
-#define HEADERS_A_SECOND 10 /* the rate limit for resending a flow's PROXY header; clients retransmit less often */
+/* Limits how often a flow's PROXY header is resent. A client retransmits after 200 ms at the earliest. */
+#define HEADERS_A_SECOND 10
 
 /*
  * Forwards a packet that precedes the PROXY header, with its sequence or acknowledgment number shifted by the header's
@@ -36,7 +37,7 @@ static __always_inline enum step pass_shifted(struct scratch *scratch)
 
 /*
  * Whether a client's packet acknowledges exactly the SYN-ACK that was forwarded. The number is not checked for a
- * spliced flow, because the SYN proxy has already verified the client.
+ * SYN-proxied (spliced) flow, because the SYN proxy has already verified the client.
  */
 static __always_inline bool completes_handshake(const struct tcphdr *tcp, const struct flow *flow)
 {

@@ -39,7 +39,9 @@
 enum bind_step {
 	BIND_ANSWER_SYN,
 
-	/* The following steps run in this order, while the connection's set in the hello table is locked. */
+	/*
+	 * The following steps run in this order. They run under the lock that protects the connection's struct hello.
+	 */
 	BIND_MATCH_CLIENT,
 	BIND_OPEN_HELLO,
 	BIND_RECEIVE,

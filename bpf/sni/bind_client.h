@@ -22,8 +22,8 @@ __noinline bool is_source_limited(struct scratch *scratch, enum limit_action act
 }
 
 /*
- * Whether the SYN is a late duplicate, because its connection is already in the hello table. This function only reads
- * the table, so it takes no lock.
+ * Whether the SYN is a late duplicate, because its connection is already in the table of pending connections. This
+ * function only reads the table, so it takes no lock.
  */
 __noinline bool is_duplicate_syn(struct hello_scratch *binding)
 {
@@ -137,7 +137,7 @@ static __always_inline bool blocks_foreign(const struct hello *hello, const stru
 	return hello->stage == STAGE_REPLAYING ? segment->flags & TCP_RST : hello->stage != STAGE_DONE;
 }
 
-/* The result of checking the SYN cookie of a segment whose connection is not in the hello table. */
+/* The result of checking the SYN cookie of a segment that matches no pending connection. */
 enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the first segment of a new connection */
@@ -168,8 +168,8 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * The cookie is valid. It opens a new connection, unless it belongs to an existing spliced flow that has seen
-	 * no new SYN.
+	 * An offset of 0 means that the SYN cookie is valid. The segment then opens a new connection, unless it belongs
+	 * to an existing SYN-proxied flow that has seen no new SYN.
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
@@ -226,7 +226,7 @@ static __always_inline void remove_previous_records(struct hello *hello, struct 
 	record_remove(entry, HALF_OPEN);
 }
 
-/* Adds a connection whose SYN cookie is valid to the hello table. */
+/* Adds a connection to the table of pending connections, after its SYN cookie has been verified. */
 __noinline enum bind_step open_hello(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
 	const struct settings *settings = settings_find();
