@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The dependencies between packages, as {@code docs/architecture.md} describes them. */
 class ArchitectureTest {
 
-    /** The top-level packages in layers, from the highest to the lowest, each with the others that it may use. */
+    /** Maps each top-level package to the packages that it may use. The highest layer comes first. */
     private static final Map<String, List<String>> MAY_USE = Map.ofEntries(
             uses(
                     "cli",
@@ -96,7 +96,7 @@ class ArchitectureTest {
                 .check(WEIR);
     }
 
-    /** These packages can be tested without a kernel, a network or a running node. */
+    /** Each row has a package and its allowed dependencies, which keep it testable without a kernel or a network. */
     @ParameterizedTest
     @CsvSource({
         "config.importer.., model.. config.importer..",
@@ -156,7 +156,7 @@ class ArchitectureTest {
                 .containsExactlyInAnyOrder("Cluster", "Connections");
     }
 
-    /** Empty for the root package. */
+    /** Returns the name of the class's package directly below io.weir, or "" for a class in io.weir itself. */
     private static String topLevel(JavaClass type) {
         String[] parts = type.getPackageName().split("\\.");
         return parts.length > 2 ? parts[2] : "";

@@ -96,7 +96,7 @@ final class DataPathArchitectureTest {
     }
 
     @Test
-    void the_pipeline_reaches_the_modes_only_through_mode_h() {
+    void the_pipeline_calls_forwarding_modes_only_through_the_mode_header() {
         List<String> ofModes = SOURCES.keySet().stream()
                 .filter(file -> file.startsWith("mode/") && !file.startsWith("mode/mode_"))
                 .flatMap(file -> found(FUNCTION, SOURCES.get(file)))
@@ -112,7 +112,7 @@ final class DataPathArchitectureTest {
     }
 
     @Test
-    void outside_state_h_a_flow_is_only_given_its_first_state() {
+    void only_the_state_header_changes_the_state_of_an_existing_flow() {
         assertThat(statesWritten("open_flow.h")).contains("FLOW_SYN_SENT");
         List<String> derived = SOURCES.keySet().stream()
                 .filter(file -> !file.equals("flow/state.h"))

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code weir import} and {@code weir setup --from} with the real reader of configurations. */
+/** Tests {@code weir import} and {@code weir setup --from} with the real configuration parser. */
 class ImportCommandsTest {
 
     private static final String KEEPALIVED = """
@@ -72,7 +72,7 @@ class ImportCommandsTest {
     }
 
     @Test
-    void setup_writes_both_files_and_undo_restores_the_right_copy() throws IOException {
+    void undo_restores_the_keepalived_backup_that_setup_created() throws IOException {
         String old = file("keepalived/keepalived.conf", KEEPALIVED);
         file("keepalived/keepalived.conf.old", "older");
 
@@ -91,7 +91,7 @@ class ImportCommandsTest {
     }
 
     @Test
-    void setup_writes_nothing_if_something_would_break() throws IOException {
+    void setup_writes_no_files_if_the_import_has_a_breaking_change() throws IOException {
         String old = file("nginx.conf", "server { listen 80; limit_conn z 1; proxy_pass a:1; }");
 
         assertThat(weir("setup", "--from", old, "--etc", etc.toString(), "--yes"))

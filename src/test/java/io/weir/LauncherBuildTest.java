@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The launcher's build: reproducibility, file permissions and ownership. */
+/** Tests that the launcher script builds reproducibly, with correct file permissions and ownership. */
 class LauncherBuildTest {
 
     private static String bash(String script, Path directory) throws Exception {
@@ -129,8 +129,7 @@ class LauncherBuildTest {
                 grep -e Maintainer -e Installed-Size $1/root/DEBIAN/control
                 find $1/root ! -perm -o=r
                 """;
-        assertThat(bash(script, directory))
-                .isEqualTo("Maintainer: A/B & C <a@example.org>\nInstalled-Size: 8\n"); // 3 KiB of files and 5 KiB of
-        // directories
+        // The installed size is 3 KiB of files plus 5 KiB of directories.
+        assertThat(bash(script, directory)).isEqualTo("Maintainer: A/B & C <a@example.org>\nInstalled-Size: 8\n");
     }
 }

@@ -98,7 +98,7 @@ class LauncherTest {
     }
 
     @Test
-    void a_rebuild_keeps_old_classes_but_removes_old_resources(@TempDir Path tree) throws Exception {
+    void a_rebuild_deletes_stale_resources_but_keeps_compiled_classes(@TempDir Path tree) throws Exception {
         String script = """
                 ROOT=$1 TARGET=$1/target
                 . src/launcher/build.sh

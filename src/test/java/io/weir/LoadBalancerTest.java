@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Cases in which the Java API refuses to start a node. */
+/** Tests the cases in which the Java API refuses to start a node. */
 @KernelTest
 class LoadBalancerTest {
 

@@ -105,14 +105,14 @@ class MaintainerScriptsTest {
         Files.createDirectories(host.resolve("sys/fs/bpf/weir/tables-0"));
         assertThat(run("postinst", Map.of("STATE", "active"), "configure", "0.1"))
                 .isZero();
-        assertThat(changes()).hasSize(2); // one restart has the extra capability needed to read the old tables
+        assertThat(changes()).hasSize(2); // includes a restart with an extra capability to read the old BPF maps
         assertThat(key).hasContent("mine");
         assertThat(own.getParent().toFile().list()).containsExactly("own.conf");
     }
 
     @ParameterizedTest
     @CsvSource({"'no proxy, so nothing is forwarded', false", "'web on eth0 192.0.2.80:80', true"})
-    void a_first_installation_does_not_start_an_empty_configuration_over_a_running_data_path(
+    void a_first_installation_does_not_replace_a_running_data_path_with_an_empty_configuration(
             String served, boolean starts) throws Exception {
         Files.createFile(host.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
         command("weir", "echo \"weir.edn is valid: $SERVED\"\n");

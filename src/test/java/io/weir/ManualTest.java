@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** README and the pages under {@code docs}. */
+/** Tests the README and the pages under {@code docs}. */
 final class ManualTest {
 
     private static final Pattern LINK = Pattern.compile("]\\(([^)#\\s]*)(?:#([^)\\s]+))?\\)");
@@ -81,7 +81,7 @@ final class ManualTest {
     }
 
     @Test
-    void earlier_versions_appear_only_in_the_guide_on_upgrades() throws IOException {
+    void only_the_upgrade_guide_mentions_earlier_versions() throws IOException {
         assertThat(pages().filter(page ->
                         page.startsWith("docs") && text(page).matches("(?is).*earlier\\s+versions?\\b.*")))
                 .containsExactly(Path.of("docs/upgrading.md"));

@@ -32,7 +32,7 @@ class MoveLogsTest {
     }
 
     @Test
-    void old_logs_move_without_overwriting_and_the_old_path_still_reaches_them() throws Exception {
+    void moved_logs_overwrite_no_file_and_stay_readable_at_the_old_path() throws Exception {
         Files.createDirectory(former);
         Files.writeString(former.resolve("access.log"), "today");
         Files.writeString(former.resolve("access.log.1"), "yesterday");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Output that cannot be written. */
+/** Tests how the program behaves when it cannot write to its standard output. */
 class OutputTest {
 
     @Test

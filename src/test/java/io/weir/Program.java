@@ -88,7 +88,7 @@ final class Program implements AutoCloseable {
                 }
             }
         } catch (IOException closed) {
-            // the process was killed, so there is no more output
+            // The process was killed, so there is no more output.
         }
     }
 }

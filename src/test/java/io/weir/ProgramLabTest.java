@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts and stops of the program, and its messages when they fail. */
+/** Tests starting and stopping Weir as a separate process, including the error messages. */
 @Tag("lab")
 class ProgramLabTest {
 
@@ -143,10 +143,11 @@ class ProgramLabTest {
     }
 
     /**
-     * Without a file, Weir uses the default pin path, so the test mounts private file systems there and on /run/weir.
+     * Without a configuration file, Weir uses the default pin path and /run/weir. The test mounts private file systems
+     * on both, to stay isolated from the host.
      */
     @Test
-    void flags_run_one_proxy_without_a_file() throws Exception {
+    void flags_on_the_command_line_can_replace_the_configuration_file() throws Exception {
         List<String> apart = List.of(
                 "nsenter",
                 "--net=/run/netns/" + NAMESPACE,

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Reloads that are refused or fail, and so change nothing. */
+/** Tests that a refused or failed configuration reload changes nothing. */
 class RefusedReloadTest extends ReloadFixture {
 
     @Test
@@ -129,7 +129,7 @@ class RefusedReloadTest extends ReloadFixture {
     }
 
     @Test
-    void a_refused_request_is_counted_but_only_a_refused_file_raises_reload_failed() {
+    void the_last_reload_gauge_reports_a_refused_file_but_not_a_refused_api_request() {
         AdminReload admin = new AdminReload(reload, new ConfigSource(file, false, UnaryOperator.identity()));
 
         assertThatThrownBy(() -> admin.sent(Map.of("proxies", 5), false)).isInstanceOf(HttpError.class);

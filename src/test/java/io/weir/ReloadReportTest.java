@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** How a reload is reported to systemd, in the reload record, and to subscribers. */
+/** Tests how a reload is reported to systemd, to event subscribers, and in the file that records its result. */
 class ReloadReportTest extends ReloadFixture {
 
     @Test
@@ -55,7 +55,7 @@ class ReloadReportTest extends ReloadFixture {
     }
 
     @Test
-    void the_record_has_the_changes_and_the_running_configuration() {
+    void the_reload_record_contains_the_changes_and_the_running_configuration() {
         Path record = directory.resolve("record");
         write(WEB, ":udp-timeout-sec 20 :reply-interfaces [\"eth0\"]");
 

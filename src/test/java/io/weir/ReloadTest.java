@@ -27,7 +27,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What a reload changes, and what it leaves alone. */
+/** Tests which settings and state a configuration reload changes. */
 class ReloadTest extends ReloadFixture {
 
     @Test
@@ -160,7 +160,7 @@ class ReloadTest extends ReloadFixture {
         return new AdminReload(reload, new ConfigSource(file, false, UnaryOperator.identity()));
     }
 
-    /** {@link #WEB} with settings, as a caller sends it. */
+    /** Returns the {@link #WEB} configuration with the given settings, as the body of an admin API request. */
     private static Map<String, Object> web(Map<String, Object> settings) {
         Map<String, Object> listen = Map.of("interfaces", List.of("eth0"), "address", "192.0.2.80", "port", 80);
         List<Map<String, Object>> targets = Stream.of("10.0.0.1", "10.0.0.2")

@@ -39,10 +39,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Three nodes on loopback addresses, each with its own engine, checks and membership. Each target is checked by two of
- * the three nodes.
- */
+/** Tests three real nodes on loopback addresses that divide the health checks, so that two nodes check each target. */
 class SharedChecksTest {
 
     private static final int TARGETS = 40;
@@ -70,7 +67,7 @@ class SharedChecksTest {
             });
         }
 
-        /** Waits until no thread accepts connections any more, because only then can the next servers use the port. */
+        /** Waits for the accepting thread to end, because the port cannot be bound again before that. */
         @Override
         public void close() throws IOException {
             listener.close();
@@ -149,7 +146,7 @@ class SharedChecksTest {
     }
 
     @Test
-    void two_nodes_check_a_healthy_target_even_after_a_node_dies_and_all_check_a_failing_one() throws Exception {
+    void a_target_is_checked_by_two_nodes_while_healthy_and_by_all_nodes_while_failing() throws Exception {
         Await.until("all know that all are well", () -> all(HealthTrack.Status.HEALTHY));
         Await.until(
                 "each target is checked by two of three",

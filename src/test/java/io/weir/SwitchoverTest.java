@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code weir setup --from} on a host with HAProxy and keepalived, and {@code weir setup --undo}. */
+/** Tests {@code weir setup --from} and {@code weir setup --undo} on a host with HAProxy and keepalived. */
 class SwitchoverTest {
 
     private static final String HAPROXY = "listen web\nmode tcp\nbind 192.0.2.80:80\nserver a 192.0.2.21:80\n";
@@ -92,7 +92,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void keepalived_tracks_weir_in_place_of_haproxy_and_keeps_the_rest() throws IOException {
+    void setup_changes_keepalived_to_track_weir_instead_of_haproxy() throws IOException {
         switchOver("--peer", "192.0.2.2", "--shared");
 
         String vips = "\"/usr/bin/bash /usr/lib/weir/weir-vips 192.0.2.80 2001:db8::80\"";
@@ -133,7 +133,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void nginx_keeps_running_and_stays_tracked_if_it_may_also_serve_websites() throws IOException {
+    void setup_keeps_nginx_and_its_keepalived_check_if_nginx_has_an_http_block() throws IOException {
         write("keepalived/keepalived.conf", KEEPALIVED.replace("haproxy", "nginx"));
         Path nginx = write("nginx/nginx.conf", NGINX + "http { include sites-enabled/*; }\n");
 
@@ -156,7 +156,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void a_joining_host_takes_the_configuration_of_the_cluster_and_adapts_its_own_keepalived() throws IOException {
+    void setup_with_join_fetches_the_cluster_configuration_and_adapts_keepalived() throws IOException {
         String keys = "A".repeat(43) + "=\n";
         String configuration = "{:proxies [] :settings {:revisions true}}\n";
         services = with("join", _ -> keys + "\0" + configuration);
@@ -169,7 +169,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void setup_warns_if_a_stored_revision_would_run_in_place_of_the_new_file() {
+    void setup_warns_if_a_stored_configuration_revision_would_override_the_new_file() {
         services = with("hasStoredRevision", arguments -> ((Settings) arguments[0]).revisions());
         switchOver("--peer", "192.0.2.252");
         assertThat(out.toString()).doesNotContain("stored revisions");
@@ -179,7 +179,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void setup_warns_of_import_risks_except_on_a_joining_host() throws IOException {
+    void setup_warns_about_the_imported_configuration_unless_the_host_joins_a_cluster() throws IOException {
         services = with(
                 "risksOnHost",
                 arguments -> ((Desired) arguments[0])
@@ -196,7 +196,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void setup_warns_if_a_shared_configuration_would_give_a_fixed_address_to_the_other_host() throws IOException {
+    void setup_warns_if_a_shared_configuration_uses_an_address_of_only_this_host() throws IOException {
         services = with("network", _ -> hostWith("192.0.2.80", "192.0.2.251", "10.0.0.251", "10.0.1.251"));
         write("haproxy/haproxy.cfg", HAPROXY + """
                 listen db
@@ -229,7 +229,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void the_adapted_file_causes_no_new_keepalived_warnings() throws IOException {
+    void the_rewritten_keepalived_configuration_causes_no_new_warnings() throws IOException {
         assertThat(Run.shell("keepalived --version 2>&1")).startsWith("Keepalived");
         List<String> before = complaints();
         switchOver();

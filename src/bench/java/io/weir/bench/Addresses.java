@@ -5,10 +5,10 @@ import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 
 /**
- * The addresses of the benchmarks' flows. Flow n has the client address of flow 0 plus n / 2^14, and the client port 1024 plus n
- * modulo 2^14. The BPF side (plan.h) computes the same.
+ * Generates the addresses of the benchmark flows. Flow n has the client address {@code client + n / 2^14} and the
+ * client port {@code 1024 + n % 2^14}. The BPF packet generator (plan.h) uses the same formula.
  *
- * @param family FAMILY_V4 or FAMILY_V6 of bpf/abi/abi.h
+ * @param family FAMILY_V4 or FAMILY_V6, as defined in bpf/abi/abi.h
  */
 record Addresses(int family, byte[] client, byte[] vip, byte[] target) {
 
@@ -33,14 +33,14 @@ record Addresses(int family, byte[] client, byte[] vip, byte[] target) {
         return new Addresses(family, bytes(v4() ? "172.17.0.0" : "fd21::"), vip, target);
     }
 
-    /** The client's address of a flow. */
+    /** Returns the client address of the flow with this number. */
     byte[] clientOf(int flow) {
         return ByteBuffer.wrap(client.clone())
                 .putInt(client.length - 4, clientWord(clientWord(), flow))
                 .array();
     }
 
-    /** The last word of the client's address of flow 0. */
+    /** Returns the last 32 bits of the first client address. The addresses of all other flows count up from there. */
     int clientWord() {
         return word(client, client.length - 4);
     }

@@ -15,15 +15,10 @@ final class AdminCalls implements AutoCloseable {
     private final HttpClient client =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-    /**
-     * A request.
-     *
-     * @param path after /api/v1/
-     * @param body JSON, or empty
-     */
+    /** A request to the admin API. The path is relative to /api/v1/, and the body is JSON or empty. */
     record Call(String method, String path, String body) {}
 
-    /** Sends a request. The future completes with the response. */
+    /** Sends a request without waiting for the response. */
     CompletableFuture<HttpResponse<String>> send(Call call) {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:8081/api/v1/" + call.path()))
                 .header("Content-Type", "application/json")

@@ -69,9 +69,7 @@ final class Api implements Part {
         }
     }
 
-    /**
-     * Measures the cost of a packet that increments a reason counter, with and without clients reading the counters.
-     */
+    /** Measures whether admin API clients that read the packet counters slow down the packets that increment them. */
     private static boolean beside(Site site, Site.Lane lane, WeirProcess weir, Effort effort, Consumer<Row> rows)
             throws IOException {
         weir.pin(Core.of(1));
@@ -82,7 +80,7 @@ final class Api implements Part {
                         BpfProgram.ofId(Xdp.query(client).orElseThrow().programId());
                 Askers askers = new Askers(site.path(lane.role()), Core.of(1), ASKED)) {
             driver.install(PROGRAM, program);
-            Frame frame = Frame.toVip(Addresses.V4, Frame.ACK, 1, 1); // to a port without a listener
+            Frame frame = Frame.toVip(Addresses.V4, Frame.ACK, 1, 1); // no listener has this port
             Driver.Plan plan = Driver.Plan.of(Addresses.V4, client, 1 << 10, frame);
             Map<String, Turns.Turn> turns = new LinkedHashMap<>();
             Map.of("quiet", Optional.<String>empty(), "lb", Optional.of("lb"), STATUS, Optional.of(STATUS))
@@ -98,7 +96,7 @@ final class Api implements Part {
         return true;
     }
 
-    /** A hundred proxies of ten targets each, 10.3.PROXY.TARGET. */
+    /** Returns the configuration of 100 proxies with ten targets each. Target t of proxy p has the address 10.3.p.t. */
     static String proxies(Site.Lane lane) {
         return IntStream.range(0, PROXIES)
                 .mapToObj(proxy ->
@@ -125,7 +123,7 @@ final class Api implements Part {
                 rates.stream().mapToDouble(Double::doubleValue).toArray());
     }
 
-    /** Runs the load and returns the requests per second. */
+    /** Runs wrk against a path of the admin API, and returns the requests per second. */
     private static double request(Site site, Site.Lane lane, String path, int seconds) {
         String told = site.in(lane.role(), "wrk -t1 -c4 -d" + seconds + " http://127.0.0.1:8081/api/v1/" + path);
         Matcher failed = FAILED.matcher(told);

@@ -28,9 +28,11 @@ final class BenchObject implements AutoCloseable {
     }
 
     /**
-     * @param sizes max_entries of maps that differ from the declaration
-     * @param shared existing maps that the object uses instead of new ones
-     * @param programs the programs to load
+     * Loads a BPF object by name.
+     *
+     * @param sizes overrides for max_entries, by map name
+     * @param shared existing maps to reuse instead of creating new ones, by map name
+     * @param programs the names of the programs that the caller will use
      */
     static BenchObject load(String name, Map<String, Integer> sizes, Map<String, BpfMap> shared, String... programs) {
         byte[] elf = read(name);

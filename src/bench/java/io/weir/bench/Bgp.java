@@ -49,7 +49,7 @@ final class Bgp implements Part {
                 rows.accept(replication(cluster, client, nodes));
             }
             for (int connections :
-                    // also run with few connections, because with many the client's own pauses can exceed the goal
+                    // Also measure 200 connections. With many, the test client's own stalls can exceed the goal.
                     List.of(200, CONNECTIONS)) {
                 client.hold(connections);
                 cluster.awaitSync(all);
@@ -71,7 +71,7 @@ final class Bgp implements Part {
         }
     }
 
-    /** The CPU time of all node processes per new connection, without their idle load. */
+    /** Measures the CPU time that the Weir processes together spend per new connection, after subtracting idle load. */
     private static Row replication(RoutedCluster cluster, CheckingClient client, int nodes) {
         Burst.of(cluster, client, RATE); // warms up the JIT compiler
         double[] micros = new double[ROUNDS];
@@ -83,7 +83,7 @@ final class Bgp implements Part {
         return Row.of("%d nodes, %,d new connections/s".formatted(nodes, RATE), "µs a connection", "weir", micros);
     }
 
-    /** @param processors the number of processors that the node processes kept busy */
+    /** @param processors the CPU usage of all Weir processes during the burst, where 1.0 is one fully busy CPU */
     private record Burst(long nanos, long connections, double processors) {
 
         static Burst of(RoutedCluster cluster, CheckingClient client, int rate) {

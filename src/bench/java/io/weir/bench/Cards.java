@@ -9,15 +9,15 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Measures with a real NIC driver in an emulated machine. Compares Weir with native XDP and with TC to nftables and
- * plain routing, and direct server return to IPVS.
+ * Measures forwarding with a real NIC driver in an emulated machine. Weir's native XDP and TC modes are compared with
+ * nftables and plain routing. Weir's direct server return is compared with IPVS.
  */
 final class Cards implements Part {
 
     private static final String NATIVE = "native";
     private static final String NFTABLES = "nftables";
 
-    /** The samples of each contender, in the order of the table. */
+    /** The measured samples of each load balancer, in the column order of the report. */
     private final Map<String, List<double[]>> turns = new LinkedHashMap<>();
 
     @Override

@@ -42,10 +42,10 @@ final class ChangeKinds {
             .getFirst();
 
     /**
-     * A kind of change.
+     * One kind of configuration change to measure.
      *
-     * @param change makes the change with number i
-     * @param seen reads a data path value that changes when the change takes effect
+     * @param change applies the change, given the number of the iteration
+     * @param seen reads a value from the BPF maps. The change has taken effect when this value differs
      */
     record Kind<C>(String name, C change, Supplier<Object> seen) {}
 
@@ -138,7 +138,7 @@ final class ChangeKinds {
         return ConfigFile.parse("{:proxies " + edn + "}", "bench").proxies();
     }
 
-    /** The targets with weights from a seed, with the last target replaced by a different one. */
+    /** Returns the large target list with its last address replaced. The seed varies that address and a weight. */
     private static String otherTarget(int seed) {
         return LargeConfig.targets(seed).replace("172.20.4.200", "172.20.8." + seed);
     }

@@ -18,12 +18,12 @@ final class Changes implements Part {
 
     private static final int CONNECTIONS = 100_000;
 
-    /** The number of warm-up changes of each kind, and of measured changes per round. */
+    /** The number of unmeasured warm-up runs for each kind of configuration change. */
     private static final int WARM = 10;
 
     private static final int EACH = 6;
 
-    /** The interval and the timeout for polling the maps during a change. */
+    /** The interval at which the BPF maps are polled to see whether a change has taken effect. */
     private static final long LOOK_NANOS = 50_000;
 
     private static final long PATIENCE_NANOS = 10_000_000_000L;

@@ -4,8 +4,8 @@ import io.weir.dataplane.abi.Reason;
 import java.util.Optional;
 
 /**
- * The data path and the prototype, sized for a number of connections. Each address family has its own data path, and
- * both tables are equally full.
+ * Sets up the programs to compare: Weir's data path, once for IPv4 and once for IPv6, and the prototype, which is a
+ * minimal BPF load balancer that serves as the baseline. All flow tables are equally full.
  */
 final class Contenders implements AutoCloseable {
 
@@ -30,7 +30,7 @@ final class Contenders implements AutoCloseable {
         driver.install(WEIR_V6, v6.xdp());
     }
 
-    /** The number of the program that handles a family's packets. */
+    /** Returns the index under which Weir's program for this address family is installed in the {@link Driver}. */
     static int weir(Addresses net) {
         return net.v4() ? WEIR_V4 : WEIR_V6;
     }
@@ -46,17 +46,19 @@ final class Contenders implements AutoCloseable {
         prototype.installFlows(connections);
     }
 
-    /** Makes the prototype's flows as old as under steady traffic. */
+    /** Spreads the last-seen times of the baseline program's flows over the last second, as steady traffic would. */
     void agePrototype() {
         prototype.age();
     }
 
-    /** The flow table of an address family, paired with the prototype's table. */
+    /** Returns Weir's flow table for an address family, with the baseline program's table attached for comparison. */
     FlowTable table(Addresses net) {
         return new FlowTable((net.v4() ? v4 : v6)::map, Optional.of(prototype.entries()));
     }
 
-    /** Fails if packets took another path through the program, because the result would then be wrong. */
+    /**
+     * Fails if any packet was counted under a reason other than these, which means the wrong code path was measured.
+     */
     void requireOnly(Reason... allowed) {
         v4.requireOnly(allowed);
         v6.requireOnly(allowed);

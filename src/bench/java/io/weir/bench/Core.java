@@ -8,11 +8,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * One processor and the time it spends on our work. This includes the calling thread, to which the kernel charges the packets it
- * sends, and the processor's ksoftirqd, which takes over at a high load. Other threads are not counted, so their load does not change the result.
+ * Measures the time that one CPU spends on the benchmark. It adds the CPU time of the calling thread, which includes
+ * the kernel's processing of the packets it sends, to that of the CPU's ksoftirqd. Other threads are not counted, so
+ * their load does not affect the result.
  *
- * @param wall whether only the wall clock can be used, because a kernel with CONFIG_IRQ_TIME_ACCOUNTING does not charge packets
- *     to threads
+ * @param wall whether to use the wall clock instead. This is needed with CONFIG_IRQ_TIME_ACCOUNTING, where packet
+ *     processing is not charged to any thread
  */
 record Core(int number, Path softirqs, boolean wall) {
 
@@ -33,7 +34,7 @@ record Core(int number, Path softirqs, boolean wall) {
         Run.command("taskset", "-cp", Integer.toString(number), thread);
     }
 
-    /** The time spent so far, in nanoseconds. Only differences have a meaning. */
+    /** Returns a running total of CPU time in nanoseconds. Subtract two readings to measure an interval. */
     long spent() {
         if (wall) {
             return System.nanoTime();

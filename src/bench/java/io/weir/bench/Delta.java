@@ -1,11 +1,11 @@
 package io.weir.bench;
 
-/** One's complement differences as the data path keeps them: sums of 16-bit words in memory order. */
+/** Computes incremental checksum updates in the data path's format: one's complement sums in host byte order. */
 final class Delta {
 
     private Delta() {}
 
-    /** New minus old, folded to 16 bits. */
+    /** Returns the 16-bit checksum difference that results from replacing the bytes {@code from} with {@code to}. */
     static int of(byte[] from, byte[] to) {
         long sum = 0;
         for (int i = 0; i < from.length; i += 2) {

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Measures {@code :mode :dsr} by MAC address beside {@code :nat}. */
+/** Compares layer-2 direct server return ({@code :mode :dsr}) with NAT ({@code :mode :nat}). */
 final class DirectReturn implements Part {
 
     private static final int CONNECTIONS = 1 << 20;

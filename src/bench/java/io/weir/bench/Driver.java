@@ -12,14 +12,14 @@ import java.util.Optional;
  */
 final class Driver implements AutoCloseable {
 
-    /** A program that returns at once, to measure the driver's own time. */
+    /** The index of an empty BPF program, which is used to measure the overhead of the benchmark itself. */
     static final int NOTHING = 0;
 
     private static final int XDP_ABORTED = 0;
     private static final int XDP_TX = 3;
     private static final int XDP_REDIRECT = 4;
 
-    /** The order of flows in the packets. */
+    /** How the generator picks the flow of each packet: always the same flow, a random flow, or the next flow. */
     enum Pick {
         SAME,
         RANDOM,
@@ -27,14 +27,15 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * The number of flows that complete a step before the next step starts. It should be high, because each step is a
-     * separate run on one interface with a fixed cost of milliseconds. It must be low enough that flow table buckets
-     * rarely overflow.
+     * The number of flows that all send one packet (such as the SYN) before any of them sends its next. Each batch has
+     * a fixed cost of milliseconds, so batches should be large. If they are too large, flow table buckets overflow.
      */
     private static final int TOGETHER = 2048;
 
     /**
-     * @param answer a reply that follows each frame of the same flow
+     * One packet that every flow sends.
+     *
+     * @param answer an optional reply, which is injected after each request
      * @param interfaceIndex the interface on which the packets arrive, in the calling thread's namespace
      */
     record Step(Frame frame, Optional<Frame> answer, int interfaceIndex) {
@@ -44,8 +45,10 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * @param steps the packets of each flow, one after the other; more than one only with {@link Pick#SEQUENCE}
-     * @param flows the number of flows, a power of two
+     * Describes the packets to generate.
+     *
+     * @param steps the packets that each flow sends, in order. More than one step requires {@link Pick#SEQUENCE}
+     * @param flows the number of flows, which must be a power of two
      */
     record Plan(Addresses net, List<Step> steps, Pick pick, long flows) {
         Plan {
@@ -76,7 +79,7 @@ final class Driver implements AutoCloseable {
         program.putInto(object.map("programs"), index);
     }
 
-    /** Continues a sequence after this flow. */
+    /** Makes {@link Pick#SEQUENCE} continue with the flow after the given flow number. */
     void goOnFrom(long flow) {
         plan.set("sequence", flow);
     }
@@ -88,9 +91,9 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * Runs packets through a program and returns the nanoseconds per packet.
+     * Runs packets through a BPF program, and returns the nanoseconds per packet.
      *
-     * @param action the expected return value; any other means that the wrong path was measured
+     * @param action the XDP action that the program must return, to ensure that the intended code path is measured
      */
     double run(Plan wanted, int program, int packets, int action) {
         plan.set("mask", wanted.flows() - 1);
@@ -134,8 +137,8 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * Also accepts XDP_TX in place of XDP_REDIRECT: a reply that alternates with its request is injected on the
-     * clients' interface, so it leaves on the interface where it arrived.
+     * Checks a program's return value, and accepts XDP_TX in place of XDP_REDIRECT. The benchmark injects some replies
+     * on the client-side interface, so they leave through the interface on which they arrived.
      */
     private static boolean isAsWanted(int action, int wanted) {
         return action == wanted || (wanted == XDP_REDIRECT && action == XDP_TX);

@@ -1,14 +1,14 @@
 package io.weir.bench;
 
 /**
- * How long and how often to measure.
+ * The duration and number of repetitions of the benchmarks.
  *
- * @param rounds how often each contender is measured
+ * @param rounds the number of short measurements of each load balancer
  * @param burstMillis the duration of one short measurement
- * @param trafficRounds how often each contender is measured with traffic
- * @param trafficMillis the duration of one measurement with traffic
+ * @param trafficRounds the number of measurements with generated traffic
+ * @param trafficMillis the duration of one measurement with generated traffic
  * @param loadSeconds the duration of one measurement with real clients
- * @param bulkRounds how often a single stream is measured
+ * @param bulkRounds the number of throughput measurements with a single TCP stream
  */
 record Effort(int rounds, int burstMillis, int trafficRounds, int trafficMillis, int loadSeconds, int bulkRounds) {
 

@@ -17,13 +17,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Measures what connections notice when a load balancer dies, hands over or returns. */
+/** Measures the effect on client connections when a load balancer crashes, hands over its VIPs, or comes back. */
 final class Failover implements Part {
 
     private static final Duration WATCH = Duration.ofSeconds(6);
     private static final int NEW_EACH_SECOND = 50;
 
-    /** Each event leaves the pair intact, with the VIPs on the other node. */
+    /** The failures to inject. After each, both nodes are running again and the VIPs have moved to the other node. */
     private static final Map<Scenario, Blow> BLOWS = blows();
 
     private final FailoverOptions options;
@@ -127,7 +127,9 @@ final class Failover implements Part {
         }
     }
 
-    /** Measures while the host that forwards all packets has no node process. */
+    /**
+     * Measures the effect on connections while the active node's JVM is killed or stopped, but its BPF programs run.
+     */
     private void jvm(Duration length, Consumer<Row> rows) {
         try (Drill drill = new Drill(Bench.NAME, 2, WeirBalancer::new)) {
             for (boolean dies : new boolean[] {true, false}) {

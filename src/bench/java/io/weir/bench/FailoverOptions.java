@@ -6,12 +6,13 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * The options of the failover drill.
+ * The command-line options of the failover benchmark.
  *
- * @param connections how many connections are open all the time
- * @param burst how many connections are opened in the last second before each event
- * @param soakMinutes 0 to measure events; otherwise how long to watch a pair without events, whose VIPs should not move
- * @param nice the niceness of the processes that keep all processors busy meanwhile
+ * @param connections the number of connections that stay open throughout
+ * @param burst the number of connections opened in the last second before each injected failure
+ * @param soakMinutes if not 0, no failures are injected. Instead, two nodes run for this long under CPU load, to check
+ *     that their VIPs do not move
+ * @param nice the niceness of the processes that create the CPU load
  */
 record FailoverOptions(
         int connections, int burst, Set<String> scenarios, Set<String> balancers, int soakMinutes, int nice) {
@@ -24,7 +25,7 @@ record FailoverOptions(
     static final String BY_NAME = "weir-full-nat-sni";
     static final String CONNTRACKD = "nft+conntrackd";
 
-    /** The events by their names on the command line, in the order in which they run. */
+    /** The failures that can be injected, in the order in which they run. The command line selects them by name. */
     enum Scenario {
         NOTHING,
         CUT,

@@ -14,16 +14,16 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
-/** Makes table rows from the results of connections, with one column for each contender. */
+/** Turns the results of the failover benchmark into report rows, with one column for each load balancer. */
 final class FailoverRows {
 
     private final Map<Scene, Map<String, Result>> results = new LinkedHashMap<>();
 
     /**
-     * An event and its goals.
+     * A failover scenario and its performance goals. A goal is NaN if there is none.
      *
-     * @param stall the longest stall that 99 of 100 connections may have; NaN if there is no goal
-     * @param refused how long new connections may fail; NaN if there is no goal
+     * @param stall the limit for the 99th percentile of connection stalls, in milliseconds
+     * @param refused the limit for the time during which new connections fail, in milliseconds
      */
     record Scene(String words, double stall, double refused) {
 
@@ -39,15 +39,13 @@ final class FailoverRows {
             return new Scene(words, Double.NaN, 300);
         }
 
-        /**
-         * An event while routers spread packets over all nodes, so that a SYN and its SYN-ACK can pass different nodes.
-         */
+        /** Returns a scenario without goals, for ECMP routing, where a SYN and its SYN-ACK can pass different nodes. */
         static Scene allWays(String words) {
             return new Scene(words, Double.NaN, Double.NaN);
         }
     }
 
-    /** Prints a result at once, because the table is only ready after minutes. */
+    /** Stores a result and prints it as a progress message, because the full report takes minutes to complete. */
     void note(String contender, Scene scene, Result result) {
         results.computeIfAbsent(scene, _ -> new LinkedHashMap<>()).put(contender, result);
         Outcome outcome = result.outcome();

@@ -16,13 +16,16 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Runs the programs of table.bpf.c on a data path's own flow table. */
+/** Fills and benchmarks Weir's flow table, using the helper BPF programs in table.bpf.c. */
 final class FlowTable implements AutoCloseable {
 
-    /** The number of flows or lookups in one run, as in table.bpf.c. */
+    /** The number of flows added or looked up per run of a BPF program. It must match table.bpf.c. */
     private static final int LOOKUPS = 64;
 
-    /** What is looked up, and with which programs. */
+    /**
+     * The table to measure: Weir's (RECORD) or the baseline's (PAIR). Each has one BPF program that only builds keys,
+     * and one that also looks them up.
+     */
     enum Kind {
         RECORD("make_keys", "look_up"),
         PAIR("make_pair_keys", "look_up_pairs");
@@ -41,8 +44,10 @@ final class FlowTable implements AutoCloseable {
     private final StructMemory walk;
 
     /**
-     * @param maps of the data path, by name
-     * @param pairs the prototype's table, if its lookups are to be measured
+     * Loads the helper programs on top of existing maps.
+     *
+     * @param maps returns a map of Weir's data path by its name
+     * @param pairs the flow table of the baseline program, if its lookups should be measured too
      */
     FlowTable(Function<String, BpfMap> maps, Optional<BpfMap> pairs) {
         Map<String, BpfMap> shared = new HashMap<>();
@@ -76,7 +81,7 @@ final class FlowTable implements AutoCloseable {
         return walk.inner("hop", 0).memory();
     }
 
-    /** Writes the fields that all flows share, and the client address of flow 0. */
+    /** Writes the template record from which the BPF program generates all flows. */
     private MemorySegment describe(Addresses net, int protocol) {
         MemorySegment entry = walk.inner("first", 0).memory().fill((byte) 0);
         MemorySegment flow = entry.asSlice(0, FlowAbi.Flow.LAYOUT.size());
@@ -97,11 +102,11 @@ final class FlowTable implements AutoCloseable {
     }
 
     /**
-     * Adds established flows, last seen now.
+     * Adds established flows whose last packet was at time {@code jiffies}.
      *
-     * @param target the target of all flows, or the first of several targets
-     * @param targets the number of targets to use in round robin; 0 for a single target
-     * @param rest fills in the remaining fields of the record
+     * @param target the index of the first target
+     * @param targets the number of consecutive targets to spread the flows over, or 0 to use only the first
+     * @param rest a callback that sets further fields of the flow record
      */
     void add(
             Addresses net,
@@ -140,7 +145,8 @@ final class FlowTable implements AutoCloseable {
     }
 
     /**
-     * The nanoseconds per lookup of a random flow. If {@code really} is false, only the key is built, as a baseline.
+     * Returns the nanoseconds per lookup of a random flow. If {@code really} is false, the program builds each key but
+     * skips the lookup, which measures the overhead.
      */
     double look(Kind kind, Addresses net, int flows, int lookups, boolean really) {
         describe(net, WeirTables.TCP);

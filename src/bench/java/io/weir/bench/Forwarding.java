@@ -73,7 +73,7 @@ final class Forwarding implements Part {
         }
     }
 
-    /** Measures flows in full NAT beside nftables. Call it inside the load balancer's namespace. */
+    /** Compares Weir's full NAT with nftables masquerading. Must be called in the load balancer's network namespace. */
     static void masquerade(Router router, Driver clock, Effort effort, Consumer<Row> rows) throws Exception {
         try (Generator generator = new Generator();
                 WeirTables weir = new WeirTables(CONNECTIONS, router.wire(clock), WeirTables.UDP)) {
@@ -83,7 +83,7 @@ final class Forwarding implements Part {
         }
     }
 
-    /** Measurements that use a source of frames. */
+    /** A measurement that sends its traffic through the given frame generator. */
     private interface Sending {
         void with(FrameSource source) throws Exception;
     }
@@ -164,8 +164,8 @@ final class Forwarding implements Part {
         }
 
         /**
-         * Creates and removes the source in the namespace where it sends, and runs the measurements in the load balancer's
-         * namespace.
+         * Opens a frame generator in the sender's network namespace, and then runs the measurements in the load
+         * balancer's namespace.
          */
         private void from(String role, Sending turns) throws Exception {
             router.inside(role, () -> {
@@ -250,7 +250,7 @@ final class Forwarding implements Part {
                     core.pin();
                     int out = Router.index(toBackend ? Router.CLIENT_END : Router.BACKEND_END);
                     if (first && contender.equals(NFTABLES)) {
-                        // conntrack must know all flows before the measurement
+                        // Send one packet per flow first, so that creating conntrack entries is not measured.
                         generator.prepare(Addresses.V4, frame, Driver.Pick.SEQUENCE, flows, out);
                         generator.send(source, core, 10, flows);
                     }

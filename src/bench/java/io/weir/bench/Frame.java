@@ -3,11 +3,10 @@ package io.weir.bench;
 import java.nio.ByteBuffer;
 
 /**
- * An Ethernet frame between flow 0's client and the far side.
+ * A template Ethernet frame. The generator patches the client's address and port into it for each flow.
  *
- * @param bytes the whole frame
- * @param addressAt offset of the client's address, in IPv6 of its last word
- * @param portAt offset of the client's port
+ * @param addressAt the offset of the client's IPv4 address, or of the last 32 bits of its IPv6 address
+ * @param portAt the offset of the client's port
  */
 record Frame(byte[] bytes, int addressAt, int portAt) {
 
@@ -15,24 +14,24 @@ record Frame(byte[] bytes, int addressAt, int portAt) {
     static final int SYN = 2;
     static final int ACK = 16;
 
-    /** The size of a frame that plan.h restores: Ethernet, IPv6 and TCP headers. */
+    /** The size of a template frame, which fits the Ethernet, IPv6 and TCP headers. It must match plan.h. */
     static final int BYTES = 80;
 
     private static final int ETHERNET = 14;
     private static final int TCP = 6;
     private static final int UDP = 17;
 
-    /** From the client to the VIP. */
+    /** Builds a TCP segment from the client to the VIP. */
     static Frame toVip(Addresses net, int flags, long sequence, long acknowledgment) {
         return tcp(net, true, net.vip(), Addresses.VIP_PORT, flags, sequence, acknowledgment);
     }
 
-    /** From the target to the client. */
+    /** Builds a TCP segment from the target to the client. */
     static Frame fromTarget(Addresses net, int flags, long sequence, long acknowledgment) {
         return tcp(net, false, net.target(), Addresses.TARGET_PORT, flags, sequence, acknowledgment);
     }
 
-    /** A TCP segment of {@link #BYTES} between client 0 and another endpoint. */
+    /** Builds a TCP segment from the first client to {@code other}, or in reverse if {@code toOther} is false. */
     static Frame tcp(
             Addresses net,
             boolean toOther,
@@ -54,7 +53,7 @@ record Frame(byte[] bytes, int addressAt, int portAt) {
         return placed(frame, net, toOther, header);
     }
 
-    /** A UDP datagram from client 0 to the VIP, without a checksum in IPv4. */
+    /** Builds a UDP datagram between the first client and {@code other}. Only IPv6 datagrams get a checksum. */
     static Frame udp(Addresses net, boolean toOther, byte[] other, int otherPort, int bytes) {
         ByteBuffer frame = ByteBuffer.allocate(bytes);
         int header = header(frame, net, toOther, other, UDP);

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Measures {@code :mode :full-nat} and the PROXY protocol beside {@code :nat}, nftables and HAProxy. */
+/** Compares Weir's full NAT mode, with and without the PROXY protocol, to its NAT mode, nftables and HAProxy. */
 final class FullNat implements Part {
 
     private static final int CONNECTIONS = 1 << 20;
@@ -153,7 +153,7 @@ final class FullNat implements Part {
         return Http.row(name, "requests a second", results, Load.Result::perSecond);
     }
 
-    /** The lane's name is the XDP mode. */
+    /** Starts Weir in full NAT mode. The name of the lane's network namespace is also used as the XDP mode. */
     private static WeirProcess weir(Site site, Site.Lane lane) {
         String proxy =
                 "{:name \"p%2$d\" :mode :full-nat :listen {:interfaces [\"client0\"] :address \"%1$s\" :port %2$d :protocols [:tcp]}"

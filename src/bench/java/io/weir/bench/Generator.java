@@ -9,7 +9,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
-/** The BPF programs that generate, pass on and count frames (generator.bpf.c). */
+/** A traffic generator, made of the BPF programs in generator.bpf.c that send, redirect and count frames. */
 final class Generator implements AutoCloseable {
 
     /** The size of the UDP frames. On a wire, the frame check sequence makes it 64 bytes. */
@@ -17,7 +17,7 @@ final class Generator implements AutoCloseable {
 
     private static final int CHUNK = 1 << 14;
 
-    /** The wall-clock seconds allowed per second of CPU time, because other processes may share the processor. */
+    /** A burst gives up after this multiple of its CPU time on the wall clock, in case other processes use the CPU. */
     private static final int PATIENCE = 6;
 
     private final BenchObject object = BenchObject.load("generator", "generate", "sink", "redirect", "pass");
@@ -25,8 +25,10 @@ final class Generator implements AutoCloseable {
     private final StructMemory plan = object.struct("plan", plans.value(0));
 
     /**
+     * The result of a burst of frames.
+     *
      * @param sunk the number of frames that reached the receiver
-     * @param seconds the CPU time
+     * @param seconds the CPU time that the burst took
      */
     record Burst(long sent, long sunk, double seconds) {
         double sunkPerSecond() {
@@ -39,7 +41,7 @@ final class Generator implements AutoCloseable {
         return BpfLink.xdp(object.program(program), Router.index(interfaceName), Xdp.Mode.NATIVE);
     }
 
-    /** The source that passes frames to the program "generate", in the calling thread's namespace. */
+    /** Opens a frame source that drives the BPF program "generate", in the calling thread's network namespace. */
     FrameSource source() {
         return FrameSource.of(object.program("generate"), FRAME_BYTES);
     }
@@ -54,7 +56,7 @@ final class Generator implements AutoCloseable {
         }
     }
 
-    /** Sets the frames of the next bursts. */
+    /** Configures the frame template, the flows and the output interface for the following calls to {@code send}. */
     void prepare(Addresses net, Frame frame, Driver.Pick pick, int flows, int interfaceIndex) {
         byte[] padded = new byte[Frame.BYTES];
         System.arraycopy(frame.bytes(), 0, padded, 0, frame.bytes().length);

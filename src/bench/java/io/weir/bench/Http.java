@@ -15,7 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Measures real clients and servers through each contender: wrk with nginx, and iperf3. */
+/** Measures each load balancer with real applications: wrk against nginx, and iperf3. */
 final class Http implements Part {
 
     private static final String DIRECT = "direct";
@@ -246,7 +246,10 @@ final class Http implements Part {
         return Row.of(name, unit, values);
     }
 
-    /** Measures one stream in TC mode, because with offloads a veth passes packets to XDP without checksums. */
+    /**
+     * Measures the throughput of one TCP stream, with offloads off and on. The XDP setups are skipped with offloads on,
+     * because a veth then passes packets to XDP without valid checksums.
+     */
     private static void bulk(Site site, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
         rows.accept(bulk(site, contenders, effort, "one stream, offloads off"));
         Map<String, Contender> suited = new LinkedHashMap<>(contenders);

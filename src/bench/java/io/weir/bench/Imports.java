@@ -18,8 +18,8 @@ final class Imports implements Part {
     private static final int SERVERS = 10_000;
 
     /**
-     * Format strings for one program's file: {@code head} takes the service's number, and {@code server} a name and an
-     * address.
+     * The format strings that generate a configuration file for HAProxy, nginx or keepalived. {@code head} takes the
+     * number of a service, and {@code server} takes the name and address of a server.
      */
     private record Dialect(String program, String head, String server, String tail) {}
 

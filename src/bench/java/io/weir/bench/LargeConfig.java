@@ -4,7 +4,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Texts of configurations: one proxy, or a thousand proxies, one of which has ten thousand source routes and a thousand targets.
+ * Generates benchmark configurations. The small one has a single proxy. The large one has 1,000 proxies, and one of
+ * these has 10,000 source routes and 1,000 targets.
  */
 final class LargeConfig {
 

@@ -32,7 +32,7 @@ final class Load {
                 .toList();
     }
 
-    /** The result of one run. */
+    /** The result of one wrk run: requests per second, median and tail latency, and CPU time. */
     record Result(double perSecond, double medianMillis, double slowMillis, double cpuMicros) {}
 
     /** @param options the command line options of wrk */
@@ -68,7 +68,7 @@ final class Load {
         return sum;
     }
 
-    /** Reads the output of the shell's "times": its own time in the first line, that of its commands in the second. */
+    /** Returns wrk's CPU time from the output of the shell builtin "times", whose last line covers child processes. */
     private static double clientMicros(String said) {
         Matcher time = TIME.matcher(said.lines().toList().getLast());
         double seconds = 0;
@@ -78,7 +78,7 @@ final class Load {
         return seconds * 1e6;
     }
 
-    /** Fails if too many connections broke, because these would make a contender look fast. */
+    /** Fails if wrk reports too many socket errors, because failed requests would make a load balancer look fast. */
     private static void requireFewErrors(String said) {
         Matcher errors = ERRORS.matcher(said);
         if (errors.find() && Integer.parseInt(errors.group(1)) + Integer.parseInt(errors.group(4)) > 64) {

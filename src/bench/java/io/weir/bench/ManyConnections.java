@@ -20,7 +20,7 @@ final class ManyConnections implements Part {
 
     private static final String WEIR = "weir";
 
-    /** The number of connections that the goals apply to. With more connections, the goals scale up. */
+    /** The time limits of this benchmark are for this many connections, and grow in proportion above that. */
     private static final int MILLION = 1_000_000;
 
     private static final Addresses OTHER_CLIENTS = new Addresses(

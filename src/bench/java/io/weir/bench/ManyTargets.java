@@ -21,8 +21,8 @@ final class ManyTargets implements Part {
     private static final String SCRAPE = "curl -sf http://127.0.0.1:9090/metrics";
 
     /**
-     * The baseline memory use of a node with a fixed heap of 128 MB and {@link #FEW} targets, measured by this
-     * benchmark.
+     * The memory that this benchmark once measured for a node with {@link #FEW} targets and a fixed heap of 128 MB. It
+     * serves as the baseline.
      */
     private static final int FEW_MEGABYTES = 144;
 

@@ -19,12 +19,10 @@ final class Memory implements Part {
     private static final int TARGETS = 1_000;
     private static final int FLOWS = 100_000;
 
-    /**
-     * The seconds of health checks before the first reading. The next constant is the number of readings, one second
-     * apart, per second of load.
-     */
+    /** How long the node runs its health checks before its memory is first measured. */
     private static final int WARM_SECONDS = 10;
 
+    /** Memory is sampled once a second, for this many times {@link Effort#loadSeconds}. */
     private static final int LOOKS = 20;
 
     private static final String API = "http://127.0.0.1:8081/api/v1/";

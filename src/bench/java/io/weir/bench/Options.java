@@ -40,7 +40,8 @@ final class Options {
     }
 
     /**
-     * The names that the option selects from the known ones, in the known order. All of them if the option is absent.
+     * Parses an option whose value is a comma-separated subset of {@code known}. Returns the selected names in the
+     * order of {@code known}, or all names if the option is absent.
      */
     Set<String> choice(String option, List<String> known) {
         String names = String.join(",", known);
@@ -55,7 +56,7 @@ final class Options {
         return new LinkedHashSet<>(known.stream().filter(chosen::contains).toList());
     }
 
-    /** The value of an option; empty without the option. */
+    /** Removes an option from the arguments and returns its value, or an empty list if the option is absent. */
     private List<String> value(String option, String what) {
         int place = words.indexOf(option);
         if (place < 0) {

@@ -10,18 +10,19 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Measures the time that the data path needs for a packet, compared with the prototype, by BPF_PROG_TEST_RUN. */
+/** Uses BPF_PROG_TEST_RUN to compare the time per packet of Weir's data path with a minimal baseline program. */
 final class Packets implements Part {
 
     private static final int CONNECTIONS = 1 << 20;
     private static final List<Integer> FLOWS = List.of(1, 1 << 10, 1 << 17, 1 << 20);
 
-    /**
-     * The number of new connections per burst. It is small enough that the tables hold the connections of all rounds.
-     */
+    /** The number of new connections per measurement. It is kept small so that the flow tables never fill up. */
     private static final int OPENINGS = 10_000;
 
-    /** A splice to a target with Linux's usual window scale of 7, so that its windows must be converted. */
+    /**
+     * The TCP translation of an SNI-routed flow. The target uses Linux's usual window scale of 7, so the data path must
+     * also rescale the window of each packet.
+     */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
     private static final int XDP_PASS = 2;
@@ -113,8 +114,7 @@ final class Packets implements Part {
         rows.accept(handshake
                 .with(Goal.atMost("v4 / prototype", handshake.ratio("weir v4", "prototype v4"), 1.4))
                 .with(Goal.atMost("v6 / prototype", handshake.ratio("weir v6", "prototype v4"), 1.58)));
-        // Unanswered SYNs fill the flow table. Then each SYN also evicts another one, which is part of this
-        // measurement.
+        // Unanswered SYNs fill the flow table, so later SYNs evict half-open flows. That cost is measured on purpose.
         contenders.requireOnly(Reason.NONE, Reason.HALF_OPEN_EVICTED);
     }
 
@@ -249,7 +249,8 @@ final class Packets implements Part {
     }
 
     static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
-        // Age the flows only if there are many. With few flows, hardly any packet is its flow's first within a second.
+        // A flow's timestamp is rewritten at most once a second. Aging the flows includes that cost, which matters only
+        // with many flows, where each flow gets few packets per second.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
     }
 
@@ -272,7 +273,7 @@ final class Packets implements Part {
         return new Samples(nanos);
     }
 
-    /** Must run last, because the prototype evicts its established flows. */
+    /** Measures a SYN flood. This must run last, because the flood evicts the baseline program's established flows. */
     private void flood(Consumer<Row> rows, Turns turns, int connections) {
         Map<String, Turns.Turn> contenders = new LinkedHashMap<>();
         contenders.put("prototype v4", flooding(Addresses.V4, Contenders.prototype()));

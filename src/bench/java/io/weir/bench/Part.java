@@ -3,29 +3,29 @@ package io.weir.bench;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** A group of measurements with a common setup. */
+/** One benchmark of the suite: a group of measurements that share a setup. */
 interface Part {
 
-    /** The name on the command line. */
+    /** The name that selects this benchmark on the command line. */
     String name();
 
-    /** Describes in one or two sentences for the report what is measured and how. */
+    /** Returns one or two sentences for the report that say what is measured and how. */
     String method();
 
-    /** The external programs that this part needs. */
+    /** The external programs that this benchmark needs. */
     default List<String> commands() {
         return List.of();
     }
 
-    /** Whether this part runs only on request, because it takes minutes or boots machines. */
+    /** Whether this benchmark runs only when named explicitly, because it takes minutes or boots virtual machines. */
     default boolean byHand() {
         return false;
     }
 
     /**
-     * Measures. All resources are removed before this returns or throws.
+     * Runs the benchmark, and removes everything that it has set up, even after a failure.
      *
-     * @param rows receives each row as soon as it is measured
+     * @param rows receives each result row as soon as it is measured
      */
     void run(Effort effort, Consumer<Row> rows) throws Exception;
 }

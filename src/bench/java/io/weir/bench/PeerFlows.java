@@ -20,11 +20,14 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Measures flows of peers in the kernel: their memory, the cost of adding them, and the cost of a packet that promotes one. */
+/**
+ * Measures the cost of storing other nodes' flows in the BPF flow table: their memory, the time to insert them, and the
+ * time for the first packet of such a flow, which makes the flow local.
+ */
 final class PeerFlows implements Part {
 
     private static final int SHADOWS = 1_000_000;
-    private static final int CONNECTIONS = 1 << 20; // a lower bound
+    private static final int CONNECTIONS = 1 << 20;
 
     /** The maximum number of flows in one frame between nodes. */
     private static final int BATCH = 1024;
@@ -81,7 +84,7 @@ final class PeerFlows implements Part {
         return KernelMemory.of(weir.map(MapShape.FLOWS));
     }
 
-    /** Adds each flow, adds it again, reads, removes and claims it. */
+    /** Measures the time to insert, update, scan, remove and take over the replicated flows of a peer. */
     private static void telling(WeirTables.Wire wire, Consumer<Row> rows) {
         Map<String, Map<String, Samples>> nanos = new LinkedHashMap<>();
         for (Addresses net : List.of(Addresses.V4, Addresses.V6)) {
@@ -144,13 +147,13 @@ final class PeerFlows implements Part {
                 Duration.ofSeconds(1));
     }
 
-    /** Measures new connections while the table has this many flows of peers, and then the first packets of these flows. */
+    /** Measures how a million replicated flows affect new connections, and the cost of each one's first packet. */
     private static void packets(Driver driver, WeirTables.Wire wire, Addresses net, Effort effort, Consumer<Row> rows) {
         try (WeirTables without = new WeirTables(CONNECTIONS, wire);
                 WeirTables with = WeirTables.withPeers(CONNECTIONS, wire);
                 ShadowTable shadows = with.shadows()) {
             put(shadows, net);
-            driver.goOnFrom(CONNECTIONS); // use clients that have no replicated flows
+            driver.goOnFrom(CONNECTIONS); // skips the clients whose flows are already in the table
             driver.install(PEERLESS, without.xdp());
             driver.install(PEERED, with.xdp());
             String family = net.v4() ? "v4" : "v6";

@@ -9,11 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/**
- * Opens the pinned maps of a data path.
- *
- * @param root its pin path
- */
+/** Opens the BPF maps that Weir has pinned under the bpffs directory {@code root}. */
 record PinnedMaps(Path root) {
 
     BpfMap open(String name) throws IOException {

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** A load balancer in this process, in the network namespace of the calling thread. It leaves nothing when it is closed. */
+/** Runs Weir inside this JVM, in the calling thread's network namespace. Closing it removes all its BPF objects. */
 final class PinnedWeir implements AutoCloseable {
 
     private final Path pins;
@@ -22,12 +22,14 @@ final class PinnedWeir implements AutoCloseable {
     private final Thread cleaner = Thread.ofPlatform().unstarted(() -> Leftovers.remove(Leftovers.ownName(Bench.NAME)));
 
     /**
-     * @param proxies EDN of the value of {@code :proxies}
-     * @param connections the capacity of the tables
+     * Starts the load balancer.
+     *
+     * @param proxies the value of the configuration key {@code :proxies}, in EDN syntax
+     * @param connections the capacity of the flow table
      */
     PinnedWeir(String proxies, int connections) {
         this.pins = Path.of("/sys/fs/bpf", Leftovers.ownName(Bench.NAME) + "-node");
-        // Removes the pins also if the run is interrupted. The programs end with their last pins and the process.
+        // Remove the pins even if the benchmark is interrupted. The kernel then frees the programs when we exit.
         Runtime.getRuntime().addShutdownHook(cleaner);
         this.loadBalancer = LoadBalancer.start(parse(proxies, connections));
     }
@@ -43,7 +45,7 @@ final class PinnedWeir implements AutoCloseable {
                 "bench");
     }
 
-    /** The program on an interface. */
+    /** Returns the XDP program that is attached to an interface. */
     BpfProgram xdp(String interfaceName) {
         return BpfProgram.ofId(
                 Xdp.query(Router.index(interfaceName)).orElseThrow().programId());
@@ -84,7 +86,7 @@ final class PinnedWeir implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(cleaner);
         } catch (IllegalStateException alreadyEnding) {
-            // the shutdown hook does the same
+            // The JVM is already shutting down, so the hook cannot be removed. Running it again is harmless.
         }
     }
 }

@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.stream.IntStream;
 
-/** Gives the IPv4 listener of {@link WeirTables} eight targets and one pool option. */
+/** Sets up the BPF maps to measure one balancing option, such as round robin, on a listener with eight targets. */
 record PoolTables(WeirTables tables, Driver driver, int hz) {
 
     private static final Addresses NET = Addresses.V4;
@@ -31,7 +31,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
     private static final int SLOTS = 4096;
     private static final int STORED_SECONDS = 3600;
 
-    /** The pool options, as they are written in a configuration file. */
+    /** The balancing options to measure, with their names in the report. */
     enum Key {
         NONE("none", 0),
         ROUND_ROBIN("round robin", ServiceAbi.SERVICE_TURNS),
@@ -103,7 +103,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         }
     }
 
-    /** Stores the first 50,000 clients. */
+    /** Creates session persistence entries for the first 50,000 client addresses. */
     private void store() {
         new KernelPersistence(tables.map(MapShape.PERSISTENCE), new Jiffies(hz), driver::jiffies)
                 .merge(IntStream.range(0, 50_000)

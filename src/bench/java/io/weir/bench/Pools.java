@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** Measures the cost of each pool option per SYN, and the delay that a refusing target causes a client. */
+/** Measures the cost per SYN of each balancing option, and the delay when a refused connection is retried. */
 final class Pools implements Part {
 
     private static final int CONNECTIONS = 1 << 20;
@@ -85,7 +85,10 @@ final class Pools implements Part {
         }
     }
 
-    /** Nine of ten connections to the second proxy are refused at first, so the median measures a refusal. */
+    /**
+     * Measures how long a connection takes if its first target refuses it and Weir retries another. The refusing target
+     * gets 90 % of the connections, so the median is a retried connection.
+     */
     private static void refusals(Consumer<Row> rows) throws Exception {
         try (Site site = new Site()) {
             Site.Lane lane = site.lane("native");

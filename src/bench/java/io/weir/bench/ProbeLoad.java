@@ -18,9 +18,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A process that checks many targets once a second for a while, and prints how late the results were. The targets are
- * addresses in 127.0.0.0/8, and one server answers for all of them. Ideally, a target's results are exactly one second
- * apart. So lateness is a result's offset within its second, relative to the same target's smallest offset.
+ * A process that health-checks many targets once a second, and prints how late the results were. The targets are
+ * addresses in 127.0.0.0/8, all served by one server.
+ *
+ * <p>Ideally, a target's results arrive exactly one second apart. Lateness is measured against that ideal schedule,
+ * which is aligned with the target's most punctual result.
  */
 final class ProbeLoad implements HealthProber.Sink {
 
@@ -69,7 +71,7 @@ final class ProbeLoad implements HealthProber.Sink {
             double cores = (double) (cpu() - cpu) / (System.nanoTime() - start);
             System.out.println(load.summary(cores));
         }
-        TimeUnit.HOURS.sleep(1); // the caller reads the memory of this process now
+        TimeUnit.HOURS.sleep(1); // stay alive, so that the parent process can measure our memory
     }
 
     private static HealthCheck check(HealthCheck.Type type) {
@@ -92,7 +94,7 @@ final class ProbeLoad implements HealthProber.Sink {
 
     @Override
     public void result(ProxyTarget target, CheckResult result) {
-        if (counts) { // calls are never concurrent
+        if (counts) { // no locking is needed, because the prober never calls this concurrently
             Series series = results.computeIfAbsent(target, _ -> new Series(seconds));
             series.at[series.size++] = System.nanoTime();
             series.failures += result instanceof CheckResult.Passed ? 0 : 1;

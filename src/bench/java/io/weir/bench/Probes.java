@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Measures health checks of 2,000 targets every second by a process on one processor, with the JVM options of the program. */
+/** Measures health checks of 2,000 targets per second on one CPU, in a JVM with Weir's production options. */
 final class Probes implements Part {
 
     private static final int TARGETS = 2_000;

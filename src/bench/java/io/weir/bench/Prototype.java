@@ -11,8 +11,8 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 
 /**
- * The prototype that the data path is compared with (prototype.bpf.c). It has the same listener, target and flows as {@link
- * WeirTables}.
+ * The baseline for the benchmarks: a minimal BPF NAT load balancer (prototype.bpf.c). It is set up with the same
+ * listener, target and flows as Weir is in {@link WeirTables}.
  */
 final class Prototype implements AutoCloseable {
 
@@ -23,12 +23,12 @@ final class Prototype implements AutoCloseable {
     private final WeirTables.Wire wire;
     private final int protocol;
 
-    /** @param entries the size of its table; each flow has two entries */
+    /** @param entries the size of the NAT table, in which each flow takes two entries */
     Prototype(int entries, WeirTables.Wire wire) {
         this(entries, wire, TCP);
     }
 
-    /** @param protocol of its listener and its flows */
+    /** @param protocol the IP protocol number of the listener and of all flows */
     Prototype(int entries, WeirTables.Wire wire, int protocol) {
         this.protocol = protocol;
         this.object =

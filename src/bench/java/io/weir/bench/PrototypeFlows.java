@@ -6,7 +6,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/** Writes the benchmarks' flows to the prototype's table in batches. The prototype supports only IPv4. */
+/** Fills the NAT table of the baseline program (prototype.bpf.c), which supports only IPv4. */
 final class PrototypeFlows {
 
     private static final int BATCH = 65_536;
@@ -16,7 +16,7 @@ final class PrototypeFlows {
 
     private PrototypeFlows() {}
 
-    /** Writes flows 0 to count - 1 of one direction. All have the same value. */
+    /** Inserts the entries for one direction of the first {@code count} flows, all with the same map value. */
     static void install(BpfMap map, boolean forward, int protocol, MemorySegment value, int count) {
         try (Arena arena = Arena.ofConfined()) {
             int batch = Math.min(count, BATCH);

@@ -55,7 +55,7 @@ final class Reloads implements Part {
         double[] whole = new double[rounds];
         double[] idle = new double[rounds];
         for (int round = -WARM; round < rounds; round++) {
-            int at = Math.max(0, round); // warm-up rounds write to index 0, which round 0 overwrites
+            int at = Math.max(0, round); // warm-up results go to index 0, and are overwritten by round 0
             weir.write(LargeConfig.pairs(++seed));
             long spent = weir.spentNanos();
             node[at] = seconds(() -> require(changes(calls), CHANGES));
@@ -73,7 +73,6 @@ final class Reloads implements Part {
         rows.accept(Row.of("resident after that", "MB", WEIR, weir.residentMegabytes()));
     }
 
-    /** Work that may fail. */
     private interface Work {
         void run() throws Exception;
     }

@@ -28,7 +28,7 @@ final class Report {
     private final List<Figure> figures = new ArrayList<>();
     private final List<String> failures = new ArrayList<>();
 
-    /** A goal and its place in the report. */
+    /** A performance goal, with the benchmark and the report row that it belongs to. */
     private record Figure(String part, String row, Goal goal) {}
 
     Report(Map<String, String> machine) {

@@ -17,7 +17,7 @@ final class Router implements AutoCloseable {
     static final String BALANCER = "lb";
     static final String BACKEND = "backend";
 
-    /** The interfaces of the load balancer, followed by those of the client and the backend at their other ends. */
+    /** The load balancer's interfaces are *_SIDE. Their veth peers on the client and the backend are *_END. */
     static final String CLIENT_SIDE = "client0";
 
     static final String SERVER_SIDE = "server0";
@@ -34,7 +34,7 @@ final class Router implements AutoCloseable {
     private final Thread cleaner = Thread.ofPlatform().unstarted(namespaces::close);
 
     Router() {
-        // Removes the namespaces also if the run is interrupted.
+        // Remove the namespaces even if the benchmark is interrupted.
         Runtime.getRuntime().addShutdownHook(cleaner);
         try {
             for (String role : List.of(CLIENT, BALANCER, BACKEND)) {
@@ -92,7 +92,7 @@ final class Router implements AutoCloseable {
         return namespaces.path(role);
     }
 
-    /** The network parameters for the data path's tables. Call it inside the load balancer's namespace. */
+    /** Reads the interface indices, MAC addresses and HZ. Must be called in the load balancer's network namespace. */
     WeirTables.Wire wire(Driver driver) {
         return new WeirTables.Wire(
                 index(CLIENT_SIDE),
@@ -126,7 +126,7 @@ final class Router implements AutoCloseable {
         return NetworkInterfaces.index(name).orElseThrow(() -> new IllegalStateException("no interface " + name));
     }
 
-    /** The MAC of an interface. Call it inside the namespace. */
+    /** Returns the MAC address of one of the load balancer's interfaces. */
     byte[] mac(String name) {
         return bytes(namespaces
                 .in(BALANCER, "ip -o link show " + name + " | sed 's/.*ether \\([^ ]*\\).*/\\1/'")
@@ -148,7 +148,7 @@ final class Router implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(cleaner);
         } catch (IllegalStateException alreadyEnding) {
-            // the shutdown hook does the same
+            // The JVM is already shutting down, so the hook cannot be removed. Running it again is harmless.
         }
     }
 }

@@ -3,7 +3,7 @@ package io.weir.bench;
 import java.util.Arrays;
 import java.util.function.DoubleBinaryOperator;
 
-/** The results of one contender's rounds, in the order in which they ran. */
+/** The results of repeating one measurement, with one value for each round. */
 record Samples(double... values) {
 
     Samples {
@@ -32,9 +32,7 @@ record Samples(double... values) {
         return sorted()[values.length - 1];
     }
 
-    /**
-     * Combines the samples with another contender's, round by round, so that conditions shared in a round cancel out.
-     */
+    /** Combines two series round by round. Samples of the same round share their noise, so much of it cancels out. */
     Samples with(Samples other, DoubleBinaryOperator operation) {
         double[] result = new double[Math.min(values.length, other.values.length)];
         for (int i = 0; i < result.length; i++) {
@@ -43,7 +41,7 @@ record Samples(double... values) {
         return new Samples(result);
     }
 
-    /** The median of the rounds' ratios. */
+    /** Divides each sample by the other series' sample of the same round, and returns the median of these ratios. */
     double ratioTo(Samples other) {
         return with(other, (mine, theirs) -> mine / theirs).median();
     }

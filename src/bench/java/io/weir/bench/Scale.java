@@ -31,7 +31,7 @@ final class Scale implements Part {
     private static final String ONE = "1 proxy";
     private static final String MANY = "large";
 
-    /** Warm-up changes. */
+    /** The number of unmeasured configuration changes that warm up the JIT compiler. */
     private static final int WARM = 30;
 
     @Override

@@ -70,7 +70,7 @@ final class Scrape implements Part {
         }
     }
 
-    /** A lane whose load balancer has a route to the targets of {@link Api#proxies}. */
+    /** Creates a load balancer namespace with a route to 10.3.0.0/16, where the targets of {@link Api#proxies} are. */
     static Site.Lane lane(Site site, String name) {
         Site.Lane lane = site.lane(name);
         site.offloads(lane, false);
@@ -79,7 +79,7 @@ final class Scrape implements Part {
         return lane;
     }
 
-    /** Starts nginx for all of these targets. */
+    /** Starts one nginx in the backend's namespace, which answers for all target addresses. */
     static BackgroundProcess nginx(Site site, Path files) throws IOException {
         Path file = files.resolve("nginx.conf");
         Files.writeString(file, NGINX.formatted(files));

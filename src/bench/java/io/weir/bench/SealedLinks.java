@@ -24,14 +24,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
-/** Measures the throughput of an encrypted link between two ends in one process. It runs in its own process. */
+/** A separate program that measures the throughput of an encrypted cluster link. It runs both ends of the link. */
 public final class SealedLinks {
 
     private static final int ROUNDS = 5;
 
     private SealedLinks() {}
 
-    /** Prints megabytes per second with large frames, and then thousands of small frames per second. */
+    /**
+     * Runs this class in a new JVM, and returns its two output lines: MB/s with large frames, and thousands of frames
+     * per second with small frames.
+     */
     static List<String> inProcess(List<String> options, int seconds) throws IOException, InterruptedException {
         List<String> words = new ArrayList<>();
         words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -55,7 +58,7 @@ public final class SealedLinks {
         System.exit(0);
     }
 
-    /** The first round is the warm-up. */
+    /** Measures the throughput for one frame size in several rounds. The first round only warms up the JVM. */
     private static String rounds(int bytes, long nanos, double unit) throws Exception {
         List<Double> rates = new ArrayList<>();
         Keyring keys = Keyring.parse("keys", "01".repeat(32));

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Measures the time until a change is active on three nodes with revisions. */
+/** Measures the time until a cluster-wide configuration change is active on all three nodes. */
 final class SharedChanges {
 
     private static final int NODES = 3;
@@ -23,7 +23,10 @@ final class SharedChanges {
 
     private SharedChanges() {}
 
-    /** Call this in the namespace of the balancer. The other two nodes are in those of the client and the backend. */
+    /**
+     * Runs the measurement, and must be called in the load balancer's network namespace. The other two nodes are
+     * started in the client's and the backend's namespaces.
+     */
     static Row measure(Router router, Effort effort) throws IOException {
         String proxies = IntStream.range(0, 10)
                 .mapToObj(i -> "{:name \"p%d\" :listen {:port %d} :default-target [\"10.0.0.1:80\" \"10.0.0.2:80\"]}"

@@ -20,7 +20,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Everything that a node exchanges with its peers: membership, facts and flows. It has no flows itself. */
+/** A cluster node that runs membership, target state sharing and flow replication, but forwards no traffic. */
 final class SharingNode implements AutoCloseable {
 
     private final SharedFacts facts;
@@ -41,7 +41,7 @@ final class SharingNode implements AutoCloseable {
         facts.start(membership, engine, LocalChecks.NONE);
     }
 
-    /** Makes a decision that all peers must receive. */
+    /** Starts draining a target, to create a state change that must reach all peers. */
     void drain() {
         engine.submit(new Event.StartDrain(Optional.empty(), MemoryDataplane.FIRST, Optional.empty()))
                 .join();

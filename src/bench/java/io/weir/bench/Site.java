@@ -5,8 +5,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A client and a backend, with a lane for each contender between them. A lane is a load balancer's namespace with two
- * cables. All lanes exist at the same time, so contenders can be measured alternately without a restart.
+ * A test network of one client and one backend, connected by one lane for each load balancer under test. A lane is a
+ * network namespace with a veth pair to each side. All lanes exist at once, so the load balancers can be measured
+ * alternately without restarts.
  */
 final class Site implements AutoCloseable {
 
@@ -18,23 +19,23 @@ final class Site implements AutoCloseable {
     private int lanes;
 
     /**
-     * A contender's path from client to backend. The load balancer's interfaces are client0 and server0.
+     * The network namespace of one load balancer under test, with the interfaces client0 and server0.
      *
-     * @param role the name of the load balancer's namespace
+     * @param role the name of the namespace
      */
     record Lane(String role, int number) {
 
-        /** The load balancer's address on the client's cable. */
+        /** The load balancer's address on its link to the client. */
         String gateway() {
             return "10.1." + number + ".1";
         }
 
-        /** An address that is routed to the load balancer. It need not be configured there. */
+        /** The VIP of this load balancer. The client has a route to it, so it need not be assigned to an interface. */
         String vip() {
             return "192.0.2." + number;
         }
 
-        /** The backend's address in this lane. */
+        /** The backend's address on its link to this load balancer. */
         String backend() {
             return "10.2." + number + ".2";
         }
@@ -77,7 +78,7 @@ final class Site implements AutoCloseable {
         return lane;
     }
 
-    /** Switches checksum and segmentation offloads on all four interfaces. */
+    /** Turns checksum and segmentation offloads on or off, on both ends of a load balancer's two veth pairs. */
     void offloads(Lane lane, boolean on) {
         String state = on ? "on" : "off";
         String line = "ethtool -K %s tx " + state + " tso " + state + " gso " + state + " >/dev/null";
@@ -101,7 +102,7 @@ final class Site implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(cleaner);
         } catch (IllegalStateException alreadyEnding) {
-            // the shutdown hook does the same
+            // The JVM is already shutting down, so the hook cannot be removed. Running it again is harmless.
         }
     }
 }

@@ -25,8 +25,8 @@ final class Sni implements Part {
     private static final int CONNECTIONS = 64;
 
     /**
-     * The factor on the usual number of rounds. More are needed because a load balancer's cost per handshake is smaller
-     * than the noise between rounds on a shared machine.
+     * This benchmark runs this many times the usual number of rounds, because a load balancer's cost per handshake is
+     * smaller than the noise on a shared machine.
      */
     private static final int ROUNDS_FACTOR = 5;
 
@@ -128,8 +128,7 @@ final class Sni implements Part {
         for (Hook hook : Hook.values()) {
             double weir = added.median(hook.byName());
             double haproxy = added.median(HAPROXY);
-            // A load balancer can only add work, so a negative difference is noise and must not count as reaching the
-            // goal.
+            // The added CPU time can only be negative because of noise. Do not count that as reaching the goal.
             added = weir > 0 && haproxy > 0
                     ? added.with(Goal.atMost(hook + " SNI / HAProxy", weir / haproxy, 0.4))
                     : added.noting(hook + ": too noisy to judge");
@@ -156,7 +155,7 @@ final class Sni implements Part {
         rows.accept(rounds.row("one at a time, " + Kind.FULL.text + ", p99", "ms", Result::slowMillis));
     }
 
-    /** The shortest of several pings from a load balancer's namespace to the backend. All lanes are identical. */
+    /** Returns the minimum ping time from a load balancer to the backend, which is the same for all load balancers. */
     private static double roundTripMillis(Site site, Site.Lane lane) {
         return Double.parseDouble(site.in(
                 lane.role(),
@@ -164,8 +163,8 @@ final class Sni implements Part {
     }
 
     /**
-     * Measures one stream. With offloads, only the TC mode is measured, because a veth then passes packets to XDP
-     * without checksums.
+     * Measures the throughput of one TCP stream, with offloads off and on. The XDP setups are skipped with offloads on,
+     * because a veth then passes packets to XDP without valid checksums.
      */
     private static void bulk(Site site, TlsEnds ends, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
         rows.accept(stream(ends, contenders, effort, "offloads off"));

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Load balancers that route by server name, and the setups without SNI that they are compared with. Each has ten names.
- * All other names and the default lead to a closed port, so a connection succeeds only if its name was read.
+ * Sets up the load balancers for the SNI benchmark, with and without SNI routing. Each SNI setup routes ten host names.
+ * Only one name leads to an open port, so a successful connection proves that the SNI was parsed.
  */
 final class SniContenders {
 
@@ -31,10 +31,10 @@ final class SniContenders {
     private final Consumer<AutoCloseable> started;
     private final List<Contender> all = new ArrayList<>();
 
-    /** Where a client reaches the server through a contender. */
+    /** A load balancer under test, with the address and port that the client connects to. */
     record Contender(String name, Lane lane, String address, int port) {}
 
-    /** Where Weir is attached. */
+    /** The kernel hook to which Weir's programs are attached. */
     enum Hook {
         XDP(":xdp-mode :native :reply-interfaces [\"server0\"]"),
         TC(":xdp-mode :tc");

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Watches a pair while all processors are busy. The VIP should not move; if it does, the cause is reported. */
+/** Runs two VRRP nodes under full CPU load. The VIP should never move, and the cause of any move is reported. */
 final class Soak {
 
     private static final int CONNECTIONS = 100;
@@ -32,7 +32,7 @@ final class Soak {
     private final FailoverOptions options;
     private final Path file;
 
-    /** @param directory for the file with everything that was observed */
+    /** @param directory the directory in which the log of all observations is written */
     Soak(FailoverOptions options, Path directory) {
         this.options = options;
         this.file = directory.resolve("soak-" + ProcessHandle.current().pid() + ".log");
@@ -67,7 +67,7 @@ final class Soak {
         }
     }
 
-    /** Reports each move of the VIP with the observations around it, and returns the number of moves by cause. */
+    /** Prints each VIP failover with the events around that time, and returns a count of the failovers by cause. */
     private String reasons(Silence silence, Vigil vigil) {
         for (Move move : silence.moved()) {
             System.err.printf(

@@ -32,7 +32,7 @@ record StructMemory(Btf btf, Btf.Struct type, MemorySegment memory) {
         };
     }
 
-    /** Copies bytes as they are, for addresses, MACs and frames. */
+    /** Copies bytes into a field without changing their byte order, as needed for addresses and frames. */
     void put(String field, byte[] bytes) {
         MemorySegment.copy(bytes, 0, memory, ValueLayout.JAVA_BYTE, field(field).offset(), bytes.length);
     }

@@ -9,12 +9,12 @@ import java.lang.foreign.Arena;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Runs the data path's expiry on its own flow table (sweep.bpf.c). */
+/** Measures the scan that expires idle flows, by running sweep.bpf.c on Weir's flow table. */
 final class Sweep implements AutoCloseable {
 
     private static final int SLICES = 256;
 
-    /** Enough rounds to make a partial last slice negligible. */
+    /** The number of full table scans to average, so that the unfinished last scan hardly affects the result. */
     private static final int ROUNDS = 8;
 
     private static final int MOST_RUNS = 100_000;

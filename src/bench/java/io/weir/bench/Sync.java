@@ -64,7 +64,7 @@ final class Sync implements Part {
         }
     }
 
-    /** Two nodes that know each other. */
+    /** Two nodes that replicate their flows to each other. */
     private static final class Pair implements AutoCloseable {
         private final ShadowTable shadowsOfOne;
         private final ShadowTable shadowsOfTwo;
@@ -77,7 +77,7 @@ final class Sync implements Part {
         Pair(WeirTables tablesOfOne, WeirTables tablesOfTwo) {
             shadowsOfOne = tablesOfOne.shadows(PROXIES);
             shadowsOfTwo = tablesOfTwo.shadows(PROXIES);
-            shadowsOfOne.forget(TWO); // flows that an earlier pair has left
+            shadowsOfOne.forget(TWO); // removes the flows left by an earlier measurement
             shadowsOfTwo.forget(ONE);
             one = start(ONE, tablesOfOne.ownFlows(PROXIES), shadowsOfOne);
             two = start(TWO, tablesOfTwo.ownFlows(PROXIES), shadowsOfTwo);
@@ -110,7 +110,7 @@ final class Sync implements Part {
             }
         }
 
-        /** Opens connections at this rate. Each is reported at the event reader's next poll. */
+        /** Simulates new connections at the given rate. They are reported in batches, as the real event poller does. */
         void open(int perSecond, BooleanSupplier enough) {
             long pause = 1_000_000_000L / perSecond;
             long next = System.nanoTime();

@@ -16,7 +16,7 @@ final class TlsEnds {
 
     static final String NAME = "tenant-0.example.com";
 
-    /** The server's ports: one for connections routed by SNI, one for the others. */
+    /** The server's port for connections that are routed by SNI. */
     static final int NAMED_PORT = 8443;
 
     static final int PLAIN_PORT = 8444;
@@ -27,7 +27,7 @@ final class TlsEnds {
     private final Site site;
     private final Path files;
 
-    /** What client and server do on a connection; the names are those of {@code talk.h}. */
+    /** The workloads that the client and the server can run. The names match those in {@code talk.h}. */
     enum Kind {
         FULL("TLS 1.3, ECDSA"),
         RESUMED("TLS 1.2, resumed"),
@@ -42,9 +42,9 @@ final class TlsEnds {
     }
 
     /**
-     * What the client measured.
+     * The result of one run of the TLS client.
      *
-     * @param machineSeconds the CPU time of all processors together
+     * @param machineSeconds the CPU time used during the run, summed over all CPUs
      * @param slowMillis the 99th percentile of the handshake time
      */
     record Result(

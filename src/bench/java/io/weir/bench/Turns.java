@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Measures contenders alternately, round after round. An empty program is measured with each of them, and its time is
- * subtracted.
+ * Measures several BPF programs alternately, over many rounds. The time of an empty program is subtracted from each
+ * result, to remove the overhead of the benchmark itself.
  */
 final class Turns {
 
@@ -18,10 +18,10 @@ final class Turns {
     private final Effort effort;
 
     /**
-     * A contender's measurement.
+     * Describes how to measure one BPF program.
      *
-     * @param before runs before each burst and is not measured
-     * @param packets the size of a burst; 0 to choose a size that fills the burst's duration
+     * @param before an untimed setup step that runs before each burst of packets
+     * @param packets the number of packets per burst, or 0 to derive it from the desired duration of a burst
      */
     record Turn(Driver.Plan plan, int program, Runnable before, int packets) {}
 
@@ -30,7 +30,7 @@ final class Turns {
         this.effort = effort;
     }
 
-    /** @param action the expected return value of the programs */
+    /** Measures all programs and returns one report row. Every program must return the XDP action {@code action}. */
     Row take(String name, Map<String, Turn> contenders, int action) {
         Map<String, Turn> ordered = new TreeMap<>(contenders);
         Map<String, double[]> nanos = new LinkedHashMap<>();

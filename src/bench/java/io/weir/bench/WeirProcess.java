@@ -9,7 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** {@code ./weir run} in a namespace, as an operator runs it. It leaves nothing when it is closed. */
+/** Runs {@code ./weir run} as a separate process in a network namespace. Closing it removes all its BPF objects. */
 final class WeirProcess implements AutoCloseable {
 
     static final Path LAUNCHER =
@@ -24,11 +24,11 @@ final class WeirProcess implements AutoCloseable {
     private final double startSeconds;
 
     /**
-     * Starts the node and waits until it forwards.
+     * Starts Weir and waits until it forwards traffic.
      *
-     * @param name the name of the pin path
-     * @param proxies the value of {@code :proxies} as EDN
-     * @param settings additional keys of {@code :settings} as EDN
+     * @param name a suffix that makes the bpffs directory unique
+     * @param proxies the value of the configuration key {@code :proxies}, in EDN syntax
+     * @param settings additional entries for the {@code :settings} map, in EDN syntax
      */
     WeirProcess(Path namespace, String name, String proxies, String settings) {
         this.namespace = namespace;
@@ -51,7 +51,7 @@ final class WeirProcess implements AutoCloseable {
         this.startSeconds = (System.nanoTime() - start) / 1e9;
     }
 
-    /** Writes other proxies to its configuration file, without a reload. */
+    /** Rewrites the configuration file with the given proxies, but does not trigger a reload. */
     void write(String proxies) {
         try {
             Files.writeString(
@@ -61,12 +61,12 @@ final class WeirProcess implements AutoCloseable {
         }
     }
 
-    /** The seconds from the command until it forwards. */
+    /** Returns the seconds from launching the process until it forwarded traffic. */
     double startSeconds() {
         return startSeconds;
     }
 
-    /** Waits until the node is ready for the VIPs. */
+    /** Waits until the node logs that it is ready to take over the VIPs. */
     void awaitReady() {
         daemon.await(line -> line.contains("this host is ready for the VIPs"));
     }
@@ -75,7 +75,7 @@ final class WeirProcess implements AutoCloseable {
         return pins;
     }
 
-    /** The processor time of all its threads. */
+    /** Returns the CPU time that the process has used so far. */
     long spentNanos() {
         return daemon.spent();
     }
@@ -84,7 +84,7 @@ final class WeirProcess implements AutoCloseable {
         return daemon.residentMegabytes();
     }
 
-    /** Pins all its threads to a processor. */
+    /** Pins all threads of the process to one CPU. */
     void pin(Core core) {
         Run.command("taskset", "-acp", Integer.toString(core.number()), Long.toString(daemon.pid()));
     }

@@ -50,7 +50,7 @@ final class WeirTables implements AutoCloseable {
     /** The number of slots in the group's table, as used for 1,000 targets. */
     private static final int SLOTS = 65537;
 
-    /** A group's member list starts at the index of its first slot divided by this number. */
+    /** A target group's offset in the members map is its offset in the slots map divided by this number. */
     private static final int SLOTS_A_MEMBER = 16;
 
     /** The name of the listener. */
@@ -67,11 +67,7 @@ final class WeirTables implements AutoCloseable {
     private final int protocol;
     private final List<FlowCommands> orders = new ArrayList<>();
 
-    /**
-     * The interfaces, next hops and clock.
-     *
-     * @param hz jiffies per second
-     */
+    /** The interface indices and MAC addresses on both sides of the load balancer, and the kernel's HZ. */
     record Wire(
             int clientSide,
             int serverSide,
@@ -90,7 +86,7 @@ final class WeirTables implements AutoCloseable {
         this(new Sizes(connections), wire, protocol);
     }
 
-    /** Tables with room for as many replicated flows as local flows. */
+    /** Creates tables with space for {@code connections} local flows, plus as many flows replicated from peers. */
     static WeirTables withPeers(int connections, Wire wire) {
         return new WeirTables(new Sizes(connections, false, connections), wire, TCP);
     }
@@ -114,8 +110,8 @@ final class WeirTables implements AutoCloseable {
     }
 
     /**
-     * Touches the whole table, as expiry does within five seconds. Otherwise a hypervisor may have to map the memory
-     * during the measurement.
+     * Accesses every page of the flow table, as the expiry scan would in production. Otherwise, a hypervisor might
+     * fault the pages in during the measurement.
      */
     private void touch() {
         try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
@@ -131,7 +127,7 @@ final class WeirTables implements AutoCloseable {
         return objects.map(name);
     }
 
-    /** @param proxies the proxy names by number */
+    /** Returns a view of this node's own flows. {@code proxies} maps each proxy's number to its name. */
     OwnFlows ownFlows(Map<Integer, String> proxies) {
         FlowCommands own = new FlowCommands(objects);
         orders.add(own);
@@ -139,12 +135,12 @@ final class WeirTables implements AutoCloseable {
                 objects::map, new Jiffies(wire.hz()), new ProxyNames(() -> proxies), new Counters(objects::map), own);
     }
 
-    /** The table of replicated flows, for the single listener. */
+    /** Returns a view of the flows replicated from peers, for a configuration with a single proxy. */
     ShadowTable shadows() {
         return shadows(Map.of(0, PROXY));
     }
 
-    /** @param proxies the proxy names by number */
+    /** Returns a view of the flows replicated from peers. {@code proxies} maps each proxy's number to its name. */
     ShadowTable shadows(Map<Integer, String> proxies) {
         return ShadowTables.of(objects, wire.hz(), () -> proxies);
     }
@@ -154,7 +150,7 @@ final class WeirTables implements AutoCloseable {
         installFlows(net, count, jiffies, Optional.empty());
     }
 
-    /** @param splice the splice of every flow, if any */
+    /** @param splice if present, the flows are SNI-routed and get this sequence number offset and window scaling */
     void installFlows(Addresses net, int count, long jiffies, Optional<Flow.Splice> splice) {
         try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
             writeHop(table.clientHop());
@@ -168,7 +164,7 @@ final class WeirTables implements AutoCloseable {
         }
     }
 
-    /** Adds established flows whose sources are those of {@link Addresses#translated}. */
+    /** Adds established full NAT flows, with the translated source addresses of {@link Addresses#translated}. */
     void installTranslatedFlows(Addresses net, int count, long jiffies) {
         PortIndex.create(objects.maps(), sizes);
         try (SettingsTable settings = new SettingsTable(map(MapShape.SETTINGS));
@@ -211,7 +207,7 @@ final class WeirTables implements AutoCloseable {
         }
     }
 
-    /** Writes the next hop to the clients. */
+    /** Fills in the interface, MAC addresses and MTU that a flow uses for packets to its client. */
     private void writeHop(MemorySegment hop) {
         FlowRecords.Hop.INTERFACE.set(hop, wire.clientSide());
         put(FlowRecords.Hop.DESTINATION_MAC.offset(), hop, wire.clientMac());
@@ -219,7 +215,7 @@ final class WeirTables implements AutoCloseable {
         FlowRecords.Hop.MTU.set(hop, 1500);
     }
 
-    /** The packets by reason since the tables were created, without zeros. */
+    /** Returns the nonzero packet counters, keyed by the reason why the packets were forwarded, passed or dropped. */
     Map<Reason, Long> reasons() {
         Map<Reason, Long> counts = new EnumMap<>(Reason.class);
         BpfMap verdicts = map(MapShape.VERDICTS);
@@ -239,7 +235,9 @@ final class WeirTables implements AutoCloseable {
         return counts;
     }
 
-    /** Fails if packets took another path through the program, because the result would then be wrong. */
+    /**
+     * Fails if any packet was counted under a reason other than these, which means the wrong code path was measured.
+     */
     void requireOnly(Reason... allowed) {
         Map<Reason, Long> reasons = reasons();
         Stream.of(allowed).forEach(reasons::remove);
@@ -323,7 +321,7 @@ final class WeirTables implements AutoCloseable {
             }
             groups.writeLong(net.v4() ? 0 : 1, 0, (long) SLOTS << 32 | offset);
         }
-        // Write the number of targets that accept new connections, the number that only keep UDP flows, and their list.
+        // The member list is: 1 active target, 0 targets kept only for existing UDP flows, then the target's index.
         try (MappedArray members = map(MapShape.MEMBERS).map()) {
             members.writeShorts(Math.ceilDiv(offset, SLOTS_A_MEMBER), (short) 1, (short) 0, (short) index);
         }

@@ -10,7 +10,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.Path;
 
-/** Reads the maps that the data path uses for lookups, to find out when a change is in force. For IPv4 and TCP port 80. */
+/** Reads Weir's BPF maps to detect when a configuration change has taken effect. Supports only IPv4 TCP port 80. */
 final class Witness implements AutoCloseable {
 
     /** The length in bits of the scope field that precedes the prefix in a route's key. */
@@ -34,7 +34,7 @@ final class Witness implements AutoCloseable {
         return services.lookup(service(address), ServiceAbi.Service.LAYOUT.allocate(arena));
     }
 
-    /** The table offset of a service's default group. Every change of the group moves its table to a new offset. */
+    /** Returns the offset of a listener's default lookup table, which changes whenever its targets or weights do. */
     long slots(String address) {
         return slices.readLong(2 * ServiceAbi.Service.GROUP.getInt(known(address)), 0);
     }

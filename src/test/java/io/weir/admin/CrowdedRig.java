@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A node with a thousand targets in five proxies under traffic. Some targets are unhealthy, drained, forced down or cut
- * off.
+ * A test node with a thousand targets in five proxies and simulated traffic. Some targets are unhealthy, drained or
+ * forced down, or have an open circuit breaker.
  */
 public final class CrowdedRig implements AutoCloseable {
 

@@ -56,7 +56,7 @@ class HiddenSecretsTest {
         Map<String, Object> tree = new LinkedHashMap<>(Map.of("proxies", List.of(), "settings", settings));
         assertThat(sent(tree).settings().guards().hashSeed().orElseThrow().text())
                 .isEqualTo("another-s3cret-of-all");
-        settings.put("hash-seed", Optional.empty()); // null in JSON
+        settings.put("hash-seed", Optional.empty()); // an empty Optional stands for a JSON null
         assertThat(sent(tree).settings().guards().hashSeed()).isEmpty();
     }
 

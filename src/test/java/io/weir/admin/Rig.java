@@ -121,7 +121,7 @@ public final class Rig implements AutoCloseable {
     public volatile Optional<String> firstChecks = Optional.empty();
     public final Engine engine = new Engine(dataplane, index -> active.get(), TargetCounters.NONE).start();
 
-    /** Targets that other nodes check. */
+    /** The targets that this node does not check itself, each with the cluster nodes that check it. */
     public final Map<ProxyTarget, Set<NodeId>> elsewhere = new ConcurrentHashMap<>();
 
     public final EngineOperations operations = new EngineOperations(engine, new Canned(lookups, elsewhere), () -> {});
@@ -143,7 +143,7 @@ public final class Rig implements AutoCloseable {
         admin = AdminServer.start(settings, node());
     }
 
-    /** Adds an SNI route for api.example.com to the proxy "web", with 41 routed hellos and 2 of unknown names. */
+    /** Adds an SNI route to the proxy "web", and counts 41 routed TLS ClientHellos and 2 with unknown names. */
     public void routeByName() {
         operations
                 .sniRoutes("web")
@@ -154,7 +154,7 @@ public final class Rig implements AutoCloseable {
                 Map.of(HelloOutcome.ROUTED, 41L, HelloOutcome.UNKNOWN_NAME, 2L));
     }
 
-    /** Makes drains wait until these nodes have reported their connections. */
+    /** Makes every target drain wait until the given peers have reported their connection counts. */
     public void waitFor(NodeId... peers) {
         engine.tell(new ClusterUpdate(
                 new NodeId("lb-1"), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Optional.of(Set.of(peers))));
@@ -294,7 +294,7 @@ public final class Rig implements AutoCloseable {
                 "1.2.3");
     }
 
-    /** Reports one changed value for each reload, and accepts configurations from requests. */
+    /** A fake reload that always reports one changed value and accepts configurations sent to the admin API. */
     private final class Reloading implements ManagedNode.Reload {
 
         @Override

@@ -236,7 +236,7 @@ public final class FakeCommandServices implements CommandServices {
 
     @Override
     public void writeRecord(Path file, String text) {
-        // the undo is tested with real files
+        // Does nothing, because the tests of "weir setup --undo" use real files.
     }
 
     @Override

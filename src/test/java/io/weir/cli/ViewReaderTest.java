@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** Responses of nodes that are older or newer than the command line. */
+/** Tests that the CLI can parse API responses from nodes of older and newer versions. */
 class ViewReaderTest {
 
     private static JsonNode json(String text) throws IOException {

@@ -18,7 +18,7 @@ class AliasesTest {
     private final Aliases aliases = new Aliases(SELF, members::contains);
 
     @Test
-    void a_vip_resolves_to_the_node_that_answered_while_that_node_is_a_member() {
+    void a_vip_resolves_to_the_cluster_member_that_last_answered_on_it() {
         assertThat(aliases.leadsToMember(VIP, 0)).isFalse();
         aliases.answered(VIP, OWN, 0);
         assertThat(aliases.resolve(VIP, 1)).isEqualTo(OWN);

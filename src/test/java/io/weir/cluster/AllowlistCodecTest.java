@@ -117,12 +117,12 @@ class AllowlistCodecTest {
     }
 
     @Test
-    void writing_a_member_record_reports_the_members_state() {
+    void encoding_a_membership_record_notifies_the_listener_of_the_member_status() {
         codec.bytes(gossip(message("sc/membership/gossip", memberRecord(MemberStatus.SUSPECT, 3))));
         assertThat(sightings).containsExactly(new Sighting(TWO, MemberStatus.SUSPECT, 3));
     }
 
-    /** Has code that Java deserialization would run. */
+    /** A class that sets a flag when Java deserializes it, so that a test can detect unsafe deserialization. */
     static final class Intruder implements Serializable {
         private static final long serialVersionUID = 1;
         private static boolean ran;
@@ -133,7 +133,7 @@ class AllowlistCodecTest {
     }
 
     @Test
-    void an_unknown_class_is_neither_sent_nor_read() throws IOException {
+    void a_class_outside_the_allowlist_is_neither_encoded_nor_decoded() throws IOException {
         assertThatThrownBy(() -> codec.bytes(message(MessageAllowlist.GOSSIP, new Intruder())))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("Intruder");
@@ -191,7 +191,8 @@ class AllowlistCodecTest {
     }
 
     /**
-     * A false count must not allocate more than the message's length, and a damaged message must only cause a refusal.
+     * A corrupt length field must not make the parser allocate more memory than the message has bytes. The parser may
+     * throw only IllegalArgumentException.
      */
     @Test
     void a_randomly_damaged_message_is_either_parsed_or_refused() {

@@ -47,7 +47,7 @@ public final class Fabric implements AutoCloseable {
     private final Wires wires = new Wires();
     private final Map<Integer, Membership> nodes = new LinkedHashMap<>();
 
-    /** The address that {@link #layVip} has added. All nodes have it as an extra seed. */
+    /** The second address that {@link #layVip} gave to a node. Every node uses it as an additional seed address. */
     private Optional<Seed> vip = Optional.empty();
 
     public Fabric(int size) throws IOException {
@@ -97,7 +97,7 @@ public final class Fabric implements AutoCloseable {
         return membership;
     }
 
-    /** Opens the links of a node that is not a member and uses the name of an older node. */
+    /** Creates the peer links of an impostor: a non-member that uses the name of a node that started earlier. */
     Links strange(int node, NodeId name) throws IOException {
         Identity identity = new Identity(
                 name, new UUID(Long.MAX_VALUE, 0), new PeerAddress(net + (100 + node), PORT), Duration.ZERO);
@@ -109,7 +109,7 @@ public final class Fabric implements AutoCloseable {
         return Optional.ofNullable(nodes.get(node)).orElseThrow();
     }
 
-    /** Whether each of these nodes sees exactly these nodes as members. */
+    /** Returns whether every given node sees exactly the given nodes as the cluster's members. */
     public boolean agree(int... members) {
         List<NodeId> names =
                 IntStream.of(members).mapToObj(Fabric::name).sorted().toList();
@@ -122,24 +122,24 @@ public final class Fabric implements AutoCloseable {
         kill(node(node));
     }
 
-    /** Disconnects first, so that the leave message reaches no peer. */
+    /** Stops a node as if it had crashed. The node is disconnected first, so no peer gets its leave message. */
     private static void kill(Membership node) {
         node.disconnect();
         Thread.ofVirtual().start(node::close);
     }
 
-    /** Bytes sent over all wires, plus an overhead for each segment. */
+    /** Returns the bytes sent between all nodes, adding {@code headers} bytes for each TCP segment. */
     public long bytesWith(int headers) {
         return wires.bytes() + headers * wires.segments();
     }
 
-    /** Cuts the wire in both directions; the nodes get no error. */
+    /** Silently blocks the traffic between two nodes in both directions. */
     void cut(int one, int other) {
         wires.cut(net + one, net + other);
         wires.cut(net + other, net + one);
     }
 
-    /** Adds an alias address for a node. It is a seed of all nodes that start afterwards. */
+    /** Gives a node a second address, like a VIP. Nodes that start later use it as a seed to join the cluster. */
     void layVip(int node) throws IOException {
         vip = Optional.of(new Seed(net + 200, PORT));
         wires.lay(net + 200, net + node, PORT);
@@ -150,7 +150,7 @@ public final class Fabric implements AutoCloseable {
         return wires.connections();
     }
 
-    /** Redirects new connections from the first node to the second node. */
+    /** Makes new connections to node {@code one} arrive at node {@code other} instead. */
     void redirect(int one, int other) {
         wires.redirect(net + (100 + one), net + other);
     }

@@ -25,7 +25,7 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Several nodes in one process, on loopback, over wires that can be cut. */
+/** Tests cluster membership with several nodes in one process, connected by TCP proxies that can block traffic. */
 @Tag("cluster")
 class MembershipTest {
 
@@ -38,7 +38,7 @@ class MembershipTest {
     }
 
     @Test
-    void three_nodes_join_one_dies_one_leaves_and_both_come_back() throws IOException {
+    void nodes_can_rejoin_after_a_crash_and_after_a_clean_shutdown() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             for (int i = 1; i <= 3; i++) {
                 fabric.start(i);
@@ -119,9 +119,12 @@ class MembershipTest {
         }
     }
 
-    /** A second connection to the same node would close the first, and the two would replace each other forever. */
+    /**
+     * A seed address can be a second address of a known member. Connecting to it would close the existing connection to
+     * that member, and the two connections would keep replacing each other.
+     */
     @Test
-    void a_seed_that_is_an_alias_of_a_member_causes_no_connections_after_joining() throws IOException {
+    void nodes_stop_connecting_to_a_seed_that_is_a_second_address_of_a_member() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             fabric.layVip(2);
             fabric.start(1);
@@ -190,7 +193,7 @@ class MembershipTest {
             fabric.start(2);
             Await.until("both have joined", () -> fabric.agree(1, 2));
             Membership later = fabric.start(3, Fabric.name(1), Fabric.KEYS, Fabric.QUICK);
-            // If two nodes start within seconds, their random boot ids decide, so either one may be excluded.
+            // The younger node is normally excluded, but for start times this close, random boot ids decide.
             Await.until(
                     "one of them stays out",
                     () -> later.olderNamesake().isPresent()

@@ -30,7 +30,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void a_former_peer_is_retried_like_a_seed() {
+    void the_address_of_a_lost_peer_is_retried_like_a_seed_address() {
         missing.met(address(9));
         assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(2), address(3), address(9));
     }
@@ -60,7 +60,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void a_forgotten_seed_is_still_tried_but_not_expected_until_a_node_answers_there() {
+    void a_forgotten_seed_is_retried_but_not_reported_as_missing() {
         missing.met(address(9));
 
         missing.forget(Set.of(address(3), address(9))::contains);

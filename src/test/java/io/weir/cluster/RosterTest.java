@@ -51,7 +51,7 @@ class RosterTest {
     }
 
     @Test
-    void a_members_address_accepts_only_that_member_or_a_node_that_advertises_it() {
+    void an_unrelated_node_that_answers_at_the_address_of_a_member_is_refused() {
         NodeId lb3 = new NodeId("lb-3");
         PeerAddress elsewhere = new PeerAddress("192.0.2.9", 7946);
         peers.added(LB2, BOOT, HERE, 0);
@@ -64,7 +64,7 @@ class RosterTest {
     }
 
     @Test
-    void any_node_may_answer_at_an_alias_but_a_member_needs_no_second_connection() {
+    void a_connection_through_a_vip_is_accepted_only_if_it_reaches_a_non_member() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.judge(vip, LB2, HERE)).isEqualTo(Answer.WANTED);
         peers.added(LB2, BOOT, HERE, 0);
@@ -98,7 +98,10 @@ class RosterTest {
         assertThat(state()).isEqualTo(State.ALIVE);
     }
 
-    /** The failure detector learns from the new process that the old one is gone, before the new one has joined. */
+    /**
+     * When a node restarts, the failure detector reports the old process as gone before the new process has joined the
+     * cluster.
+     */
     @Test
     void a_restarted_node_is_declared_dead_only_if_its_new_process_does_not_join_in_time() {
         peers.added(LB2, BOOT, HERE, 0);
@@ -114,7 +117,7 @@ class RosterTest {
     }
 
     @Test
-    void a_name_passes_to_a_waiting_node_only_when_its_holder_dies() {
+    void a_node_with_a_duplicate_name_joins_only_after_the_original_node_dies() {
         peers.added(LB2, BOOT, HERE, 0);
         assertThat(peers.added(LB2, LATER, THERE, 0)).containsExactly(new NameTaken(LB2, THERE));
         assertThat(peers.address(LB2)).contains(HERE);
@@ -123,7 +126,7 @@ class RosterTest {
     }
 
     @Test
-    void a_name_is_taken_while_its_holder_lives_except_for_a_restart_at_the_same_address() {
+    void the_name_of_a_live_node_can_be_reused_only_at_the_same_address() {
         peers.added(LB2, BOOT, HERE, 0);
         assertThat(peers.isTaken(LB2, LATER, THERE)).isTrue();
         assertThat(peers.isTaken(LB2, LATER, HERE)).isFalse();
@@ -133,7 +136,7 @@ class RosterTest {
     }
 
     @Test
-    void a_waiting_node_that_dies_first_never_gets_the_name() {
+    void the_death_of_a_second_node_with_a_duplicate_name_causes_no_event() {
         peers.added(LB2, BOOT, HERE, 0);
         peers.added(LB2, LATER, THERE, 0);
         assertThat(peers.removed(LATER, 0)).isEmpty();

@@ -127,7 +127,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void an_unshared_drain_spreads_to_all_nodes_when_sharing_is_enabled() {
+    void an_existing_drain_reaches_all_nodes_when_drain_sharing_is_turned_on() {
         nodes.get(0).facts.share(new Sync(true, true, false, true, OptionalInt.empty()));
         nodes.get(0)
                 .engine
@@ -166,7 +166,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void a_reported_failure_counts_until_peers_recheck_and_is_withdrawn_when_its_reporter_dies() {
+    void a_reported_target_failure_applies_until_a_local_check_passes_or_the_reporter_dies() {
         healthIs(1, Status.HEALTHY, "");
         healthIs(2, Status.HEALTHY, "");
         healthIs(0, Status.UNHEALTHY, "connection refused");
@@ -201,7 +201,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void a_failed_target_regains_its_weight_when_its_reporter_stops_checking_it() {
+    void a_failed_target_regains_its_weight_when_the_reporting_node_stops_checking_it() {
         healthIs(0, Status.UNHEALTHY, "connection refused");
         Await.until("all know", () -> nodes.stream().allMatch(node -> node.weight() == 0));
 
@@ -222,7 +222,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void a_requested_exchange_with_all_peers_completes() {
+    void a_manual_state_sync_is_answered_by_all_peers() {
         nodes.get(0).facts.exchangeWithAll();
         Await.until("all have answered", () -> nodes.get(0).facts.undrawn().isEmpty());
         assertThat(nodes.get(0).facts.counts().agreed()).isGreaterThanOrEqualTo(2);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The settings that scalecube gets. */
+/** Tests the configuration that is passed to scalecube, the SWIM membership library. */
 class SwimTest {
 
     private static final NodeId NODE = new NodeId("lb-1");
@@ -70,14 +70,17 @@ class SwimTest {
                 .containsExactly("192.0.2.2:7946", "[2001:db8::3]:7947", LinkTransport.MISSING);
     }
 
-    /** The member id is the boot id, because scalecube drops gossip from an id that it has seen before. */
+    /**
+     * The member id must change at each start, because the scalecube library would drop the gossip of a restarted node
+     * that reused its id.
+     */
     @Test
     void the_member_id_is_the_boot_id_and_the_alias_is_the_node_name() {
         assertThat(config.memberId()).isEqualTo(BOOT.toString());
         assertThat(config.memberAlias()).isEqualTo("lb-1");
     }
 
-    /** scalecube's default codec reads and writes serialized objects. */
+    /** The default codec of the scalecube library uses Java serialization, which is unsafe for network input. */
     @Test
     void no_codec_uses_java_serialization() {
         assertThat(config.metadataCodec()).isInstanceOf(Swim.NameCodec.class);

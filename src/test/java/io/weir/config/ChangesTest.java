@@ -141,7 +141,7 @@ class ChangesTest {
     }
 
     @Test
-    void the_detailed_line_truncates_a_huge_added_value_but_not_a_changed_one() {
+    void a_detailed_diff_truncates_long_added_values_but_not_changed_values() {
         String same = "x".repeat(2000);
 
         assertThat(new Change("a", Optional.of(same + 1), Optional.of(same + 2), false).detailedLine())
@@ -151,7 +151,7 @@ class ChangesTest {
     }
 
     @Test
-    void the_short_line_truncates_both_values_at_100_characters() {
+    void a_short_diff_truncates_the_old_and_new_values_at_100_characters() {
         String same = "x".repeat(100);
 
         assertThat(new Change("a", Optional.of(same + 1), Optional.of(same + 2), false).line())

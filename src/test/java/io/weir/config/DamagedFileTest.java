@@ -33,7 +33,7 @@ class DamagedFileTest {
                 ":settings | :setings",
                 "\"10.0.0.1\" | 10.0.0.1"
             })
-    void the_node_is_located_despite_an_error_in_the_file(String right, String wrong) {
+    void the_admin_api_address_can_be_read_from_a_file_with_errors(String right, String wrong) {
         assertThat(DamagedFile.location(FILE.replace(right, wrong)))
                 .isEqualTo(NodeLocation.of(ConfigFile.parse(FILE, "weir.edn").settings()));
     }
@@ -46,7 +46,7 @@ class DamagedFileTest {
     }
 
     @Test
-    void a_missing_or_disabled_admin_api_stays_disabled() {
+    void reading_a_damaged_file_does_not_enable_the_admin_api() {
         assertThat(DamagedFile.location("{:proxies [").adminApi().enabled()).isFalse();
         assertThat(DamagedFile.location(FILE.replace(":enabled true", ":enabled false"))
                         .adminApi()

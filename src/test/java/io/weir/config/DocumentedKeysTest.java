@@ -15,8 +15,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * The tables in the manual's page on configuration need a row for each declared key, in the same order. A row starts with the
- * text of the declaration and may add more: {@code | key | meaning… | default; range… |}.
+ * Checks that the manual's configuration tables list every key that the code declares, in the same order. Each cell
+ * must start with the text from the code, and may add more: {@code | key | meaning… | default; range… |}.
  */
 final class DocumentedKeysTest {
 
@@ -56,7 +56,10 @@ final class DocumentedKeysTest {
                 && begins(found.missing(), required(declared));
     }
 
-    /** The types of health checks are listed only in docs/health-checks.md, which KindsOfChecksTest verifies. */
+    /**
+     * Returns the text that the manual's last column must start with. The values of {@code :type} are left out, because
+     * they are documented in docs/health-checks.md instead.
+     */
     private static String required(Row declared) {
         return declared.key().equals(":type") ? declared.missing().replaceFirst(";.*", "") : declared.missing();
     }

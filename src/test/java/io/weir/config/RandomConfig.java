@@ -54,10 +54,10 @@ final class RandomConfig {
 
     private final Random random;
     private final Settings.XdpMode mode;
-    /** A counter that makes names, addresses and ports unique. */
+    /** A counter that is used to generate unique names, addresses and ports. */
     private int serial;
 
-    /** Whether targets may be without a port, because their listener has several. */
+    /** Whether generated targets may omit their port, which is allowed if the listener has several ports. */
     private boolean open;
 
     RandomConfig(long seed) {
@@ -93,7 +93,7 @@ final class RandomConfig {
                 .with(ProxyOption.MODE, pick(Mode.NAT, Mode.FULL_NAT))
                 .with(ProxyOption.ENCAPSULATION, pick(Encapsulation.values()))
                 .with(ProxyOption.GUE_PORT, random.nextInt(1, 65_536))
-                // Only with a VIP: otherwise two proxies could conflict on the loopback interface.
+                // Local clients need a VIP here. Without VIPs, two proxies could claim the same loopback port.
                 .with(ProxyOption.LOCAL_CLIENTS, vip && random.nextBoolean())
                 .with(ProxyOption.HAIRPIN, random.nextBoolean())
                 .with(ProxyOption.SOURCE_ADDRESSES, maybe(this::sources))
@@ -173,7 +173,7 @@ final class RandomConfig {
         return new Endpoint(address, Optional.empty(), open && random.nextBoolean() ? 0 : port());
     }
 
-    /** A check of type NONE, for a target that has no port to check. */
+    /** Returns a disabled health check (type NONE), for a target that has no port. */
     private HealthCheck noCheck() {
         HealthCheck check = check();
         return new HealthCheck(
@@ -335,7 +335,7 @@ final class RandomConfig {
         return IpAddress.parse("10." + (serial >> 16 & 255) + "." + (serial >> 8 & 255) + "." + (serial & 255));
     }
 
-    /** One port, a range, or several of both. */
+    /** Returns a single port, a port range, or a port together with a range, at random. */
     private List<PortRange> ports() {
         int first = number(1, 60000);
         return pick(

@@ -81,7 +81,7 @@ class SharedTextTest {
             :udp-timeout-sec 40 | :pin-path "/sys/fs/bpf/other"             | is each node's own
             :listen {:port 80}  | :listen {:port 80} :deny {:file "/etc/x"} | only files in the directory
             """)
-    void a_revision_cannot_change_local_settings_or_read_files_outside_the_list_directory(
+    void a_cluster_wide_configuration_cannot_change_node_settings_or_read_arbitrary_files(
             String old, String replacement, String why) {
         assertThatThrownBy(() -> read(shared.replace(old, replacement)))
                 .isInstanceOf(ConfigException.class)

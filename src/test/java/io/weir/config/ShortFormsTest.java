@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Short forms and omitted keys in a configuration file. */
+/** Tests the abbreviated syntax of the configuration file, and the defaults of omitted keys. */
 class ShortFormsTest {
 
     @Test
@@ -30,7 +30,7 @@ class ShortFormsTest {
     }
 
     @Test
-    void a_listener_with_interfaces_and_no_address_also_matches_routed_traffic() {
+    void a_listener_with_interfaces_but_no_address_is_not_limited_to_local_addresses() {
         assertThat(proxy(":listen {:interfaces [\"eth0\"] :port 80} :default-target \"10.0.0.1:80\"")
                         .listen()
                         .isLocal())

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Small files that expand to large configurations. */
+/** Tests the size limits, using small files that expand to large configurations. */
 class SizesTest {
 
     private static final long MIB = 1 << 20;
@@ -29,7 +29,7 @@ class SizesTest {
                         number, many(interfaces, i -> "\"e" + number + "." + i + "\""), many(ports, String::valueOf));
     }
 
-    /** Each of 200 targets inherits a check with this path. */
+    /** Returns a configuration in which 200 targets inherit a health check with the given HTTP path. */
     private static Desired inheriting(String path) {
         return ConfigFile.parse(
                 """

@@ -12,7 +12,7 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Warnings, notes and changes for a valid file with SNI routes. Errors are in {@code bad-input.txt}. */
+/** Tests warnings and diffs for valid configurations with SNI routes. {@code bad-input.txt} covers the errors. */
 class SniRoutesInFileTest {
 
     private static final String FILE = """

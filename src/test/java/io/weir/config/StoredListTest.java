@@ -45,7 +45,7 @@ class StoredListTest {
     }
 
     @Test
-    void a_stored_list_is_also_found_at_the_top_of_the_text() {
+    void an_embedded_access_list_may_precede_the_configuration_text() {
         assertThat(allowed(FORMAT_1 + TEXT)).isEqualTo(LIST.all());
     }
 

@@ -143,7 +143,7 @@ class AttachmentTest extends KernelDataplaneFixture {
         });
     }
 
-    /** The kernel refuses this unless the upper interface is detached first. */
+    /** The kernel refuses XDP on the lower interface while the macvlan has XDP, so Weir detaches the macvlan first. */
     @Test
     void xdp_can_be_attached_below_a_macvlan_that_has_xdp() throws Exception {
         inside(() -> {
@@ -162,7 +162,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void status_names_a_tc_program_that_runs_before_ours() throws Exception {
+    void status_reports_a_foreign_tc_program_that_runs_before_weir() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             try (KernelDataplane dataplane = open(settings);
@@ -227,7 +227,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void fragment_delay_interfaces_are_reused_repaired_and_removed_on_detach() throws Exception {
+    void fragment_delay_veth_pair_is_maintained_until_detach() throws Exception {
         String links = "ip -br link | grep -o 'weir-[0-9a-f]*-[01]@' | sort";
         String made = inside(() -> {
             open(settings).close();

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 @KernelTest
 class FlowEventsTest {
 
-    /** More than the ring buffer's four megabytes hold. */
+    /** Enough flows that their events overflow the 4 MB ring buffer. */
     private static final int FLOWS = 45_000;
 
     /** An age in jiffies that exceeds every timeout. */

@@ -58,7 +58,7 @@ class ForeignThingsTest {
     }
 
     @Test
-    void detach_keeps_our_clsact_if_it_has_foreign_filters() throws Exception {
+    void detach_keeps_our_clsact_qdisc_if_other_programs_have_filters_on_it() throws Exception {
         attachFilters();
         addForeignFilter();
         List<String> done = inside(() -> Detach.everythingUnder(pins, TcHook.Kind.FILTER));
@@ -68,7 +68,7 @@ class ForeignThingsTest {
         assertThat(namespaces.in("lb", "tc filter show dev front egress"))
                 .contains("pref 7 ")
                 .doesNotContain("pref 22373 ");
-        // The clsact is no longer recorded as ours, so a second call changes nothing.
+        // The first detach gave up Weir's ownership of the clsact qdisc, so a second detach leaves the qdisc alone.
         assertThat(inside(() -> Detach.everythingUnder(pins, TcHook.Kind.FILTER)))
                 .isEmpty();
         assertThat(namespaces.in("lb", "tc qdisc show dev front")).contains("clsact");

@@ -27,7 +27,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the flow counts that decide whether a removed target's index can be reused. */
+/** Tests counting the flows of a target. A removed target's map index can be reused only when that count is zero. */
 @KernelTest
 class HalfOpenTargetsTest {
 
@@ -58,7 +58,7 @@ class HalfOpenTargetsTest {
     private void assertSlowWalksAreFarApart() {
         Map<String, BpfMap> maps = MapSets.open(pins.resolve(AbiCheck.hash()));
         try {
-            // The clock is read in the constructor, at each call, and after each scan.
+            // These are the fake clock's values. It is read by the constructor, by each on() call, and after each scan.
             Iterator<Long> seconds = List.of(0L, 0L, 2L, 2L, 21L, 22L, 24L).iterator();
             HalfOpenTargets slow = new HalfOpenTargets(
                     maps.get(MapShape.FLOWS), new Counters(maps::get), () -> seconds.next() * 1_000_000_000L);
@@ -69,7 +69,7 @@ class HalfOpenTargetsTest {
         }
     }
 
-    /** An unanswered UDP flow of proxy 3. */
+    /** Returns a UDP flow that has seen no reply yet and belongs to the proxy with number 3. */
     private static EarlierFlow unanswered() {
         EarlierFlow flow = AdoptedFlows.flow("192.0.2.1", 40000, TARGET, 7, 0);
         return new EarlierFlow(

@@ -23,7 +23,7 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A namespace with the interface "front", and a pin path, in which a test opens data paths. */
+/** Gives each test a network namespace with an interface named "front", and its own directory on bpffs. */
 abstract class KernelDataplaneFixture {
 
     static final Image.Parameters PARAMETERS = new Image.Parameters(

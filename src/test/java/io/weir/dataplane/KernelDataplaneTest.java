@@ -121,7 +121,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void stale_counts_are_deleted_after_many_removals() throws Exception {
+    void stale_connection_counters_are_deleted_after_256_target_removals() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -166,7 +166,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void an_address_is_protected_as_long_as_a_target_has_it() throws Exception {
+    void an_address_stays_in_the_protected_hosts_map_while_any_target_uses_it() throws Exception {
         inside(() -> {
             Endpoint neighbour = Endpoint.of("10.0.2.2", 9090);
             try (KernelDataplane dataplane = open(settings)) {
@@ -174,11 +174,11 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
                 dataplane.apply(new Write.PutTarget(5, neighbour));
                 assertThat(protectedHosts()).containsExactlyInAnyOrder(V4.address(), V6.address());
                 dataplane.apply(new Write.PutTarget(6, Endpoint.of("10.0.2.3", 80)));
-                dataplane.apply(new Write.PutTarget(6, V6)); // the index is used again
+                dataplane.apply(new Write.PutTarget(6, V6)); // reuses target index 6
                 dataplane.apply(new Write.RemoveTarget(5, neighbour));
                 assertThat(protectedHosts()).containsExactlyInAnyOrder(V4.address(), V6.address());
             }
-            try (KernelDataplane dataplane = open(settings)) { // a restart
+            try (KernelDataplane dataplane = open(settings)) { // reopening simulates a restart
                 Map<Integer, Endpoint> targets = dataplane.read().targets();
                 targets.forEach((index, target) -> {
                     if (target.equals(V4)) {

@@ -41,7 +41,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests reading this node's flows and storing shadows of peers' flows. */
+/** Tests reading this node's flows, and storing shadows, which are the local copies of other nodes' flows. */
 @KernelTest
 class PeerFlowsTest {
 
@@ -60,7 +60,7 @@ class PeerFlowsTest {
     }
 
     @Test
-    void claimed_shadows_are_listed_as_own_flows() {
+    void claimed_flows_of_a_peer_are_listed_as_local_flows() {
         try (KernelDataplane dataplane = open(FLOWS);
                 ShadowTable shadows = dataplane.shadows(() -> PROXIES)) {
             List<FlowRecord> sent = new ArrayList<>();
@@ -98,7 +98,7 @@ class PeerFlowsTest {
     }
 
     @Test
-    void splice_survives_restart_claim_and_resize_and_appears_in_the_event() {
+    void splice_offsets_of_a_replicated_flow_survive_restart_failover_and_resize() {
         Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(0xfedcba98, 0xc8));
         try (KernelDataplane first = open(100);
                 ShadowTable shadows = first.shadows(() -> PROXIES)) {
@@ -143,7 +143,7 @@ class PeerFlowsTest {
     }
 
     @Test
-    void table_id_shadows_and_their_owners_survive_a_restart_and_a_resize() {
+    void table_of_replicated_flows_survives_a_restart_and_a_resize() {
         NodeId another = new NodeId("x".repeat(64));
         long table;
         try (KernelDataplane before = open(100);
@@ -166,7 +166,7 @@ class PeerFlowsTest {
             assertThat(shadows.claim(PEER, flow -> true)).isEqualTo(2);
             assertThat(shadows.owners()).containsExactly(new NodeId("new"), another);
         }
-        // The shadows are migrated to a table of another size.
+        // Opening with a larger size migrates the replicated flows to a new table.
         try (KernelDataplane larger = open(200);
                 ShadowTable shadows = larger.shadows(() -> PROXIES)) {
             assertThat(shadows.capacity()).isEqualTo(200);
@@ -179,23 +179,23 @@ class PeerFlowsTest {
     }
 
     @Test
-    void target_used_by_shadows_is_not_idle() {
+    void target_with_only_replicated_flows_counts_as_in_use() {
         try (KernelDataplane dataplane = open(100);
                 ShadowTable shadows = dataplane.shadows(() -> PROXIES)) {
             assertThat(dataplane.flowsOn(1)).isZero();
             shadows.put(PEER, List.of(flow(0), flow(2)));
-            assertThat(dataplane.flowsOn(2)).isPositive(); // no scan has finished yet
+            assertThat(dataplane.flowsOn(2)).isPositive(); // assumed in use until a table scan has finished
             Await.until("the other target is known to have none", () -> dataplane.flowsOn(2) == 0);
             assertThat(dataplane.flowsOn(1)).isPositive();
             dataplane.apply(new Write.PutTarget(3, Endpoint.of("10.0.0.3", 8080)));
-            assertThat(dataplane.flowsOn(3)).isPositive(); // added after the scan
+            assertThat(dataplane.flowsOn(3)).isPositive(); // assumed in use, because it is newer than the scan
             shadows.forget(PEER);
             assertThat(dataplane.flowsOn(1)).isZero();
         }
     }
 
     @Test
-    void shadows_without_a_known_owner_are_dropped_at_startup() {
+    void replicated_flows_of_an_unknown_peer_are_dropped_at_startup() {
         try (KernelDataplane before = open(100);
                 ShadowTable shadows = before.shadows(() -> PROXIES);
                 BpfMap owners = BpfMap.open(pin(MapShape.SHADOW_OWNERS));
@@ -214,7 +214,7 @@ class PeerFlowsTest {
     }
 
     @Test
-    void node_without_a_cluster_drops_all_shadows() {
+    void node_without_a_cluster_drops_all_replicated_flows() {
         try (KernelDataplane before = open(100);
                 ShadowTable shadows = before.shadows(() -> PROXIES)) {
             shadows.put(PEER, List.of(flow(0), flow(1)));
@@ -241,7 +241,7 @@ class PeerFlowsTest {
         return dataplane;
     }
 
-    /** The default settings with a cluster. */
+    /** Returns the default control plane settings, but with clustering enabled. */
     private static ControlPlane control() {
         ControlPlane usual = ControlPlane.DEFAULT;
         Cluster lone = Cluster.DEFAULT;

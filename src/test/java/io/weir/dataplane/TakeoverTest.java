@@ -43,7 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Interrupts a takeover after each of its steps, and then starts again. */
+/** Tests crashes during a takeover, in which a new process moves the running data path to new BPF maps. */
 @LabTest
 class TakeoverTest {
 
@@ -54,13 +54,13 @@ class TakeoverTest {
     private final Set<Integer> maps = new TreeSet<>();
     private final Set<Integer> programs = new TreeSet<>();
 
-    /** Changes after which the next start copies the flows to new maps. */
+    /** The reasons for which a starting process must copy the flows to new BPF maps. */
     enum Change {
         SIZE,
         ABI
     }
 
-    /** Simulates the end of the process: no later step is done. */
+    /** Thrown between two migration steps to simulate a crash of the process. */
     private static final class Killed extends RuntimeException {
         private static final long serialVersionUID = 1;
     }
@@ -83,8 +83,8 @@ class TakeoverTest {
     @ParameterizedTest(name = "another {0}, {1}")
     @CsvSource({"SIZE, TC", "SIZE, NATIVE", "ABI, TC"})
     @Tag("slow")
-    void takeover_can_be_killed_after_any_step_with_other_changes_and_modes(Change change, XdpMode mode)
-            throws Exception {
+    void takeover_by_a_new_process_survives_a_crash_after_any_step_in_tc_and_native_xdp_mode(
+            Change change, XdpMode mode) throws Exception {
         killAfterEachStep(change, mode);
     }
 
@@ -113,7 +113,7 @@ class TakeoverTest {
     }
 
     @Test
-    void a_flow_that_begins_during_an_upgrade_is_counted_at_its_target_and_expires() throws Exception {
+    void a_flow_opened_during_an_upgrade_is_counted_and_expired_normally() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.NATIVE, TrafficLab.VIP, TrafficLab.TARGET))
                     .close();
@@ -138,8 +138,8 @@ class TakeoverTest {
     }
 
     /**
-     * Opens a connection after two steps: COPIED, when no program uses the new maps yet, and EXPIRY, when all programs
-     * use them but the takeover is not complete.
+     * Opens a connection if the migration has just finished step COPIED (no program uses the new maps yet) or step
+     * EXPIRY (all programs use the new maps, but the migration is not complete).
      */
     private void converseAfter(Step step, ServerSocket server) {
         if (step == Step.COPIED || step == Step.EXPIRY) {
@@ -178,7 +178,7 @@ class TakeoverTest {
                     source.read(events::add, 100);
                 }
                 if (change == Change.ABI) {
-                    conversations.remove(4); // this flow began and ended in the earlier maps, which have reported it
+                    conversations.remove(4); // this flow ended before the switch, so its event is in the old maps
                 }
                 assertThat(events)
                         .filteredOn(event -> event.what() instanceof RawEvent.End)
@@ -191,8 +191,8 @@ class TakeoverTest {
     }
 
     /**
-     * Ends two flows after a step: an old one, and one that started after the last copy. Their closing timeout passes before the
-     * next step.
+     * After the migration steps COPIED and EXPIRY, closes one old and one newly opened connection. Then waits until
+     * both flows have timed out.
      */
     private void endAfter(Step step, ServerSocket server, Path before) {
         if (step != Step.COPIED && step != Step.EXPIRY) {
@@ -225,7 +225,7 @@ class TakeoverTest {
     }
 
     @Test
-    void flows_are_taken_over_from_an_interrupted_migration_of_another_version() throws Exception {
+    void flows_survive_an_upgrade_that_follows_an_interrupted_migration() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
                     .close();
@@ -287,7 +287,7 @@ class TakeoverTest {
     }
 
     @Test
-    void active_table_keeps_its_limits_until_the_programs_are_switched() throws Exception {
+    void active_flow_table_keeps_its_size_limit_until_the_new_programs_are_attached() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
                     .close();
@@ -320,7 +320,7 @@ class TakeoverTest {
         }
     }
 
-    /** Checks that expiry resumes soon, because an interrupted takeover may have paused it. */
+    /** Asserts that flow expiry resumes soon. A migration pauses expiry, and a crash must not leave it paused. */
     private void assertExpiryResumes() {
         List<Path> sets = PinDirectory.children(lab.pins()).stream()
                 .filter(MapSets::isSet)
@@ -341,7 +341,7 @@ class TakeoverTest {
         }
     }
 
-    /** Prepares the state that another version, or another :max-connections, would find. */
+    /** Makes the next start migrate the flows, by faking an ABI change or by returning a new connection limit. */
     private Settings prepare(Change change, int round) throws IOException {
         if (change == Change.ABI) {
             Files.move(lab.pins().resolve(AbiCheck.hash()), lab.pins().resolve(OTHER_ABI));
@@ -350,7 +350,7 @@ class TakeoverTest {
         return lab.settings().withMaxConnections(round % 2 == 0 ? 50_000 : 1000);
     }
 
-    /** Interrupts a takeover one step later than the previous time. Returns false if there was no further step. */
+    /** Starts a migration and kills it one step later than the last call did. Returns false if it completed. */
     private boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
         int wanted = earlier.size();
         List<Step> steps = new ArrayList<>();
@@ -406,7 +406,7 @@ class TakeoverTest {
         }
     }
 
-    /** Records the pinned maps and programs, and those that the attached programs use. */
+    /** Records the ids of all pinned or attached BPF maps and programs, for a later leak check. */
     private void note() {
         List<Path> pins = PinDirectory.children(lab.pins()).stream()
                 .flatMap(directory -> PinDirectory.children(directory).stream())
@@ -428,7 +428,7 @@ class TakeoverTest {
         }
     }
 
-    /** Waits, because the kernel frees maps and programs asynchronously. */
+    /** Asserts that no BPF map or program has leaked. It polls, because the kernel frees them asynchronously. */
     private void assertNoneIsLeft(Set<Integer> usedMaps, Set<Integer> usedPrograms) {
         maps.removeAll(usedMaps);
         programs.removeAll(usedPrograms);

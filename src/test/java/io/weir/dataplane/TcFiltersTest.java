@@ -71,7 +71,7 @@ class TcFiltersTest {
     }
 
     @Test
-    void weir_ready_sees_filters_as_long_as_an_interface_has_them() throws Exception {
+    void weir_ready_script_detects_attached_tc_filters() throws Exception {
         namespaces.connect("lb", "back", "peer", "eth1");
         Supplier<Boolean> isSeen = () ->
                 !Run.shell("cluster-config/weir-ready " + pins + " || true").contains("no data path is attached");
@@ -89,7 +89,7 @@ class TcFiltersTest {
                 dataplane.apply(new Write.Attach(
                         "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.TC)));
             }
-            new PinDirectory(pins).markFilters(false); // earlier versions create no marker
+            new PinDirectory(pins).markFilters(false); // simulates an older version, which created no marker
             KernelDataplane.open(settings, FILTERS).close();
             assertThat(isSeen.get()).isTrue();
             Detach.everythingUnder(pins, TcHook.Kind.FILTER);

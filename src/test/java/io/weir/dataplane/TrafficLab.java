@@ -80,7 +80,7 @@ final class TrafficLab {
         namespaces.close();
     }
 
-    /** A data path with one proxy and one target, attached to both interfaces. */
+    /** Opens a data path with one proxy and one target, and attaches it to the interfaces "front" and "back". */
     KernelDataplane open(XdpMode mode, String vip, String target) {
         KernelDataplane dataplane = reopen(settings);
         IpAddress.Family family = IpAddress.parse(vip).family();

@@ -94,7 +94,7 @@ class TrafficTest {
             TrafficLab.await(() ->
                     dataplane.flowsOn(1) == 0 && ConfirmedFlows.of(dataplane).isEmpty());
             Subscription<FlowEvent> events = stream.subscribe(10);
-            stream.start(); // the events waited in the ring buffer
+            stream.start(); // reads the events that have been waiting in the ring buffer
             Opened opened = (Opened) events.next(DEADLINE).orElseThrow();
             Closed closed = (Closed) events.next(DEADLINE).orElseThrow();
             assertThat(closed.connection()).isEqualTo(opened.connection());
@@ -110,8 +110,9 @@ class TrafficTest {
     }
 
     /**
-     * A listener without an address leaves the VIP filter empty, as the first release does, so the restart must rebuild
-     * it.
+     * The data path ignores packets that its VIP filter rules out. A wildcard listener clears that filter, which
+     * simulates the state left by the first release. The restart rebuilds it, and must include the open connection's
+     * VIP.
      */
     @Test
     void connection_of_a_removed_listener_survives_a_restart() throws Exception {
@@ -193,7 +194,8 @@ class TrafficTest {
                         lab.inside("lb", () -> TrafficLab.reopen(settings.withMaxConnections(20_000)))) {
                     conversation.exchange(4);
                     conversation.hangUp();
-                    // Expiry finds the copied flows and counts each of them once.
+                    // The flows were copied to the resized table. Expiry must remove each of them from the counters
+                    // once.
                     TrafficLab.await(() -> ConfirmedFlows.of(third).isEmpty() && third.flowsOn(1) == 0);
                     assertThat(third.counters().expiry().flows()).isZero();
                 }
@@ -207,7 +209,7 @@ class TrafficTest {
                 KernelDataplane dataplane = lab.inside("lb", () -> lab.open(XdpMode.GENERIC, "10.0.1.1", "10.0.2.2"));
                 TrafficLab.Conversation conversation = lab.new Conversation(server, "10.0.1.1")) {
             AtomicBoolean over = new AtomicBoolean();
-            // If no program handles a packet, it reaches this host's own TCP, which resets unknown connections.
+            // A gap between the two modes would let a packet reach the host's TCP stack, which would send a RST.
             CompletableFuture<Integer> talk = CompletableFuture.supplyAsync(() -> exchangeUntil(over, conversation));
             int front = lab.inside("lb", () -> NetworkInterfaces.index("front").orElseThrow());
             for (int change = 0; change < 10; change++) {

@@ -125,7 +125,7 @@ class TwoDataPathsTest {
         assertThat(isAttached(0, TcHook.Kind.LINK)).isTrue();
     }
 
-    /** The other namespace has an interface with the same name. */
+    /** Both namespaces have an interface named front0, so the name alone cannot identify the attachment. */
     @Test
     void reading_from_another_network_namespace_reports_where_the_data_path_is_attached() throws Exception {
         attach(0, "front0", TcHook.Kind.LINK);
@@ -157,7 +157,7 @@ class TwoDataPathsTest {
         attach(0, "front0", TcHook.Kind.LINK);
         namespaces.remove("lb");
         namespaces.make("lb");
-        // Uses another name for the peer, because the kernel frees a namespace's resources with a delay.
+        // The old veth peer may still exist, because the kernel deletes namespaces asynchronously. Use a new name.
         namespaces.connect("lb", "front0", "peer", "again");
         String before = sysctls();
         attach(0, "front0", TcHook.Kind.LINK);

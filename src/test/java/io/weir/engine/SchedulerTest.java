@@ -96,10 +96,11 @@ class SchedulerTest {
     }
 
     /**
-     * A thread inherits its network namespace and its thread-locals from the same parent, so testing one covers both.
+     * A task must run in the network namespace of the thread that added it. Threads inherit thread-locals the same way
+     * as namespaces, so the test checks an inheritable thread-local instead.
      */
     @Test
-    void a_task_runs_on_a_platform_thread_that_is_a_child_of_the_thread_that_added_it() {
+    void a_task_runs_on_a_platform_thread_started_by_the_thread_that_added_the_task() {
         InheritableThreadLocal<String> parent = new InheritableThreadLocal<>();
         CompletableFuture<String> seen = new CompletableFuture<>();
         scheduler.every("earlier", SHORT, () -> {});

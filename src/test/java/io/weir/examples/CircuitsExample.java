@@ -12,7 +12,11 @@ public final class CircuitsExample {
 
     private CircuitsExample() {}
 
-    /** @return the circuits that were open, one for each proxy that has the target */
+    /**
+     * Opens a target's circuit breaker in every proxy, runs {@code meanwhile}, and closes the circuit breaker again.
+     *
+     * @return a report for each circuit breaker that was opened
+     */
     public static List<CircuitReport> cut(LoadBalancer lb, Endpoint target, Runnable meanwhile) {
         lb.circuits().open(Optional.empty(), target);
         List<CircuitReport> open = lb.circuits().find(target).stream()

@@ -16,7 +16,7 @@ public final class ClusterExample {
 
     private ClusterExample() {}
 
-    /** Prints the nodes, and whether this node has all of their facts and connections. */
+    /** Prints the cluster's nodes, and whether this node has received their target state and connections. */
     public static void print(LoadBalancer lb) {
         ClusterStatus status = lb.cluster().status();
         System.out.println(status.state() + ", " + status.size() + " nodes, in sync: " + status.isInSync());
@@ -29,7 +29,7 @@ public final class ClusterExample {
         return lb.cluster().synchronise();
     }
 
-    /** Declares a target down or up on all nodes. */
+    /** Marks a target as healthy or unhealthy on all nodes of the cluster. */
     public static void declare(LoadBalancer lb, String proxy, Endpoint target, boolean healthy) {
         lb.cluster()
                 .broadcast(

@@ -63,7 +63,10 @@ public final class HealthExample {
         }
     }
 
-    /** Checks a target now, which counts like a scheduled check. Then runs two checks that do not affect its health. */
+    /**
+     * Runs three checks now. The first is the target's configured health check and updates its health. The TCP and
+     * HTTP checks only return their results.
+     */
     public static List<CheckResult> check(LoadBalancer lb, String proxy, Endpoint target) {
         Duration timeout = Duration.ofSeconds(2);
         return List.of(

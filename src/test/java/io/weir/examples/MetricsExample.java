@@ -12,10 +12,7 @@ public final class MetricsExample {
 
     private MetricsExample() {}
 
-    /**
-     * @param registry the program's registry
-     * @return the text for the program's own metrics endpoint
-     */
+    /** Adds Weir's metrics to the application's Prometheus registry, and returns all metrics in the text format. */
     public static String scrape(LoadBalancer lb, CollectorRegistry registry) throws IOException {
         Collector collector = lb.collector().register(registry);
         try {

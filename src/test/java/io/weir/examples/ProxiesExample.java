@@ -47,7 +47,7 @@ public final class ProxiesExample {
                                 + ", " + target.reason().text()));
 
         lb.routes("api").remove(lan);
-        lb.interfaces().detach(List.of(interfaceName)); // no load balancing there until it is attached again
+        lb.interfaces().detach(List.of(interfaceName)); // stops load balancing on this interface
         lb.interfaces().attach(List.of(interfaceName));
         lb.proxies().remove("api");
     }

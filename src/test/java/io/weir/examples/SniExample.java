@@ -13,13 +13,13 @@ public final class SniExample {
 
     private SniExample() {}
 
-    /** Leaves the proxy with one route: {@code *.example.com} to both targets. */
+    /** Adds, changes and removes SNI routes. Only the route for {@code *.example.com} remains at the end. */
     public static void route(LoadBalancer lb, String proxy, Endpoint one, Endpoint other) {
         Group first = new Group(List.of(Target.of(one)));
         Group both = new Group(List.of(Target.of(one, 70), Target.of(other, 30)));
         SniRoutes routes = lb.sniRoutes(proxy);
         routes.add(new SniRoute("*.example.com", first, false));
-        routes.add(new SniRoute("api.example.com", first, false)); // takes precedence over the wildcard
+        routes.add(new SniRoute("api.example.com", first, false)); // an exact name takes precedence over a wildcard
 
         routes.replaceTargets("*.example.com", both);
         routes.replace(new SniRoute("api.example.com", both, true)); // now with session persistence

@@ -26,7 +26,7 @@ public final class StatisticsExample {
             client.run();
             Optional<FlowEvent> event = events.next(Duration.ofSeconds(20));
             while (event.isPresent() && !(event.get() instanceof FlowEvent.Opened)) {
-                event = events.next(Duration.ofSeconds(20)); // an earlier connection ended in the meantime
+                event = events.next(Duration.ofSeconds(20)); // skips the close event of an earlier connection
             }
             return event;
         }

@@ -10,7 +10,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Replication of the FINs and RSTs of flows. */
+/** Tests the replication of close flags, which record the FINs and RSTs that a flow has seen. */
 class CloseFlagsTest {
 
     private static final Duration MOMENT = Duration.ofMillis(300);
@@ -21,7 +21,7 @@ class CloseFlagsTest {
     private final SideBySide.Node peer = nodes.add("lb-2");
 
     @Test
-    void a_peer_receives_each_change_and_a_joining_node_receives_the_latest_flags() {
+    void close_flags_are_replicated_to_existing_peers_and_to_joining_nodes() {
         nodes.carry(owner, 2);
         for (CloseFlags flags : List.of(new CloseFlags(CloseFlags.RESET), CloseFlags.NONE, BOTH_FINS)) {
             owner.setCloseFlags(1, flags);
@@ -58,7 +58,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void a_change_that_is_reported_after_the_end_does_not_recreate_the_flow() {
+    void a_late_close_flag_update_does_not_recreate_a_closed_flow() {
         nodes.carry(owner, 1);
         FlowRecord late = owner.tables.find(Flows.numbered(0)).orElseThrow().withCloseFlags(BOTH_FINS);
         owner.close(0);
@@ -68,7 +68,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void idle_flows_are_probed_once_after_each_new_link() {
+    void idle_flows_are_probed_once_after_a_peer_reconnects() {
         nodes.carry(owner, 1);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertThat(owner.tables.probeRequests).isEqualTo(1);
@@ -83,14 +83,14 @@ class CloseFlagsTest {
     }
 
     @Test
-    void version_6_has_the_flags_in_the_last_byte_of_a_flow() {
+    void frame_version_6_appends_the_close_flags_to_each_flow_record() {
         FlowFrame.Head head = new FlowFrame.Head(7, 3, 0);
         FlowFrame open = new FlowFrame.Changes(head, List.of(new FlowFrame.Change(true, Flows.numbered(1))));
         FlowFrame closed = new FlowFrame.Changes(
                 head, List.of(new FlowFrame.Change(true, Flows.numbered(1).withCloseFlags(BOTH_FINS))));
         byte[] expected = HexFormat.of().parseHex(HexFormat.of().formatHex(FlowFrameWriter.write(open)) + "03");
         expected[0] = 6;
-        expected[expected.length - 20] = 32; // the flow's first byte; without close flags, a flow is 19 bytes long
+        expected[expected.length - 20] = 32; // sets the first byte of the flow's 20-byte record
 
         assertThat(FlowFrameWriter.write(closed)).isEqualTo(expected);
         assertThat(FlowFrameReader.read(expected)).isEqualTo(closed);

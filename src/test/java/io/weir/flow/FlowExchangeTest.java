@@ -39,7 +39,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void idle_flows_are_probed_only_after_a_new_peer_has_stored_them() {
+    void idle_flows_are_probed_only_after_they_are_replicated_to_a_new_peer() {
         nodes.run(Duration.ofSeconds(1));
         nodes.carry(one, 100);
         long before = one.tables.probeRequests;
@@ -54,7 +54,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void flows_that_change_during_the_walk_end_up_in_their_final_state() {
+    void flows_that_change_during_the_initial_sync_are_replicated_correctly() {
         IntStream.range(0, 20_000).forEach(one::open);
         SideBySide.Node late = nodes.add("lb-3");
         for (int i = 0; i < 20_000; i += 7) {
@@ -85,7 +85,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void the_digest_finds_a_difference_and_only_its_bucket_is_resent() {
+    void a_digest_mismatch_resends_only_the_hash_bucket_that_differs() {
         nodes.carry(one, 5_000);
         long before = nodes.status(one).peers().get(two.id).sentBytes();
 
@@ -97,12 +97,12 @@ class FlowExchangeTest {
         assertThat(two.exchange.isInSync()).isTrue();
         ReplicationStatus.Peer peer = nodes.status(one).peers().get(two.id);
         assertThat(peer.restarts()).isZero();
-        assertThat(peer.sentBytes() - before).isLessThan(20_000); // the sums of the buckets, and a few flows
+        assertThat(peer.sentBytes() - before).isLessThan(20_000); // bucket checksums plus a few flows
         assertThat(nodes.status(two).peers().get(one.id).repairs()).isEqualTo(1);
     }
 
     @Test
-    void a_node_is_out_of_sync_from_a_digest_mismatch_until_its_repair() {
+    void a_node_reports_out_of_sync_until_a_digest_mismatch_is_repaired() {
         nodes.run(Duration.ofMillis(500));
         openWithLostEvent(one, 1);
         nodes.compare(two);
@@ -114,7 +114,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_comparison_by_the_owner_repairs_the_peers_copy() {
+    void a_digest_sent_by_the_owner_restores_a_flow_that_its_peer_missed() {
         nodes.run(Duration.ofMillis(500));
         openWithLostEvent(one, 1);
         nodes.compare(one);
@@ -147,7 +147,7 @@ class FlowExchangeTest {
             assertThat(two.exchange.isInSync()).isTrue();
             one.close(1);
         }
-        assertThat(nodes.status(two).malformed()).isEqualTo(1); // the empty frame counts as lost, not as malformed
+        assertThat(nodes.status(two).malformed()).isEqualTo(1); // the empty frame simulates a lost frame
     }
 
     @Test
@@ -177,7 +177,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void without_a_peer_every_flow_is_unprotected() {
+    void all_flows_count_as_unreplicated_while_no_peer_is_alive() {
         nodes.kill(two);
         one.open(1);
         one.open(2);
@@ -224,7 +224,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void flows_beyond_the_fingerprint_limit_are_not_requested_until_the_owner_has_fewer() {
+    void a_node_with_a_full_table_does_not_keep_requesting_the_excess_flows() {
         two.tables.capacity = 100;
         IntStream.range(0, 1_000).forEach(one::open);
         nodes.run(Duration.ofSeconds(10));
@@ -254,7 +254,7 @@ class FlowExchangeTest {
     @Test
     void replication_recovers_from_a_link_that_broke_in_one_direction() {
         nodes.run(Duration.ofSeconds(1));
-        two.exchange.down(one.id); // its answers are lost
+        two.exchange.down(one.id); // drops the acknowledgements from node two to node one
         one.open(1);
         nodes.run(Duration.ofMillis(10));
         assertThat(nodes.status(one).unprotected()).isEqualTo(1);
@@ -295,7 +295,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_joining_peer_syncs_equally_fast_however_long_the_node_was_alone() {
+    void the_initial_sync_is_not_slower_after_a_long_time_without_peers() {
         assertThat(stepsToJoinAfter(Duration.ofHours(1))).isEqualTo(stepsToJoinAfter(Duration.ofSeconds(1)));
     }
 
@@ -316,7 +316,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void shadows_pass_to_another_forwarding_node_when_their_owner_stops_sharing() {
+    void replicated_flows_change_owner_when_their_owner_disables_replication() {
         SideBySide.Node third = nodes.add("lb-3");
         nodes.carry(one, 3_000);
         IntStream.range(0, 3_000).forEach(two::packet);
@@ -331,7 +331,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_joining_peer_sees_progress_while_another_peer_is_synced_first() {
+    void a_node_that_waits_for_its_initial_sync_receives_progress_updates() {
         SideBySide cluster = new SideBySide();
         SideBySide.Node carrier = cluster.add("lb-1");
         IntStream.range(0, 20_000).forEach(carrier::open);

@@ -19,7 +19,7 @@ class FlowFingerprintSetTest {
     private static final long SECRET = 4711;
 
     @Test
-    void only_the_last_change_of_each_flow_is_kept_regardless_of_its_target() {
+    void deduplication_keeps_the_last_update_of_each_flow_even_if_its_target_changed() {
         Seed.times(50, random -> {
             long[] fingerprints = new long[random.nextInt(300)];
             Map<Integer, Integer> last = new HashMap<>();
@@ -65,7 +65,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void a_sweep_removes_only_unmarked_flows_in_the_given_buckets() {
+    void mark_and_sweep_removes_only_unmarked_flows_in_the_selected_buckets() {
         Seed.times(20, random -> {
             FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
             Set<Long> kept = new HashSet<>();
@@ -83,7 +83,7 @@ class FlowFingerprintSetTest {
                 kept.clear();
                 flows.begin();
                 if (random.nextBoolean()) {
-                    flows.begin(); // abandons the previous generation
+                    flows.begin(); // restarting the mark phase must discard the earlier marks
                 }
                 for (long flow : all) {
                     boolean again = random.nextBoolean();
@@ -101,7 +101,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void a_bucket_that_differs_is_found() {
+    void comparing_two_sets_finds_the_hash_bucket_in_which_they_differ() {
         FlowFingerprintSet one = new FlowFingerprintSet(SECRET);
         FlowFingerprintSet other = new FlowFingerprintSet(SECRET);
         IntStream.range(0, 10_000)
@@ -145,19 +145,20 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void flows_spread_evenly_over_the_buckets_and_have_distinct_identities() {
+    void flow_fingerprints_are_unique_and_spread_evenly_over_the_buckets() {
         FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
         IntStream.range(0, 250_000)
                 .mapToLong(i -> FlowFingerprint.of(Flows.numbered(i), SECRET))
                 .forEach(flows::put);
 
         assertThat(flows.size()).isEqualTo(250_000);
-        // 244 on average, with a standard deviation of 16.
+        // A bucket should hold 244 flows on average, with a standard deviation of 16.
         assertThat(IntStream.of(flows.counts())).allMatch(count -> count > 244 - 100 && count < 244 + 100);
     }
 
     /**
-     * With the secret, colliding flows can be found by Gaussian elimination. They do not collide under another secret.
+     * The digest is an XOR of keyed flow hashes, so somebody who knows the key (the secret) can find two sets of flows
+     * with the same digest by Gaussian elimination. Those sets must not collide under a different key.
      */
     @Test
     void flows_chosen_to_collide_under_one_secret_do_not_collide_under_another() {
@@ -177,7 +178,7 @@ class FlowFingerprintSetTest {
         return set.digest();
     }
 
-    /** An even number of flows in one bucket whose fingerprints XOR to zero. */
+    /** Finds an even number of flows in one hash bucket whose fingerprints (keyed hashes) XOR to zero. */
     private static List<FlowRecord> sameSums() {
         List<FlowRecord> bucket = IntStream.range(0, 200_000)
                 .mapToObj(Flows::numbered)
@@ -188,7 +189,7 @@ class FlowFingerprintSetTest {
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
             long sum = FlowFingerprint.of(bucket.get(i), SECRET)
-                    | 1; // the lowest bit is otherwise unused, and tracks the parity of the count
+                    | 1; // setting bit 0 makes only an even number of flows XOR to zero
             BitSet of = new BitSet();
             of.set(i);
             while (sum != 0 && sums[Long.numberOfTrailingZeros(sum)] != 0) {

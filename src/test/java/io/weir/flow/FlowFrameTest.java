@@ -19,7 +19,10 @@ class FlowFrameTest {
 
     private static final Path RECORDED = Path.of("src/test/resources/io/weir/flow/frames-0.1.0.txt");
 
-    /** A frame with header, listeners, targets, and two flows: one spliced and open, one plain and closed. */
+    /**
+     * A recorded replication frame of version 3. Its parts are the header, the listeners, the targets and two flows: an
+     * open flow with TCP splice offsets, and a closed flow without them.
+     */
     private static final String VERSION_3 = "0303" + "00000007" + "00000003" + "0001e240"
             + "000100c000025001bb03776562"
             + "0001000a0100011f9000"
@@ -36,7 +39,7 @@ class FlowFrameTest {
             assertThat(bytes.length).isLessThanOrEqualTo(PeerLink.MAX_FRAME);
             FlowFrame read = FlowFrameReader.read(bytes);
             assertThat(FlowFrameWriter.write(read)).isEqualTo(bytes);
-            if (!(frame instanceof FlowFrame.BucketSums)) { // arrays are compared by identity
+            if (!(frame instanceof FlowFrame.BucketSums)) { // equals() would compare its arrays by identity
                 assertThat(read).isEqualTo(frame);
             }
         });
@@ -107,7 +110,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void another_version_is_refused() {
+    void a_frame_of_an_unknown_version_is_refused() {
         byte[] bytes = FlowFrameWriter.write(new FlowFrame.Ack(1, 2));
         assertThat(FlowFrameReader.isOfAnotherVersion(bytes)).isFalse();
         bytes[0] = 1;
@@ -139,7 +142,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_silence_frame_with_a_stream_number_is_refused() {
+    void a_replication_disabled_frame_with_a_nonzero_header_is_refused() {
         byte[] bytes = FlowFrameWriter.write(FlowFrame.Silence.FRAME);
         bytes[2] = 1;
 
@@ -158,7 +161,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_further_flow_of_the_same_listener_and_target_takes_19_bytes() {
+    void each_additional_flow_with_the_same_listener_and_target_adds_19_bytes_to_a_frame() {
         ChangesWriter writer = new ChangesWriter();
         writer.add(true, Flows.numbered(1));
         int one = writer.bytes();

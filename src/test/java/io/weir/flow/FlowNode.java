@@ -8,7 +8,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Set;
 
-/** The replication of one simulated node. Its flow tables model the kernel's, so they survive the process. */
+/** The flow replication process of one simulated node. Its flow tables survive a restart, like pinned BPF maps. */
 final class FlowNode implements Process {
 
     /** The size of the simulated ring buffer. It is small, so that events are soon lost while no process reads them. */
@@ -40,7 +40,7 @@ final class FlowNode implements Process {
         }
     }
 
-    /** @param earlier the nodes whose version does not support splices */
+    /** @param earlier the nodes that simulate an older version, which cannot replicate spliced (SNI-routed) flows */
     FlowNode(Host host, Machine machine, Set<NodeId> earlier) {
         this.earlier = earlier;
         this.host = host;

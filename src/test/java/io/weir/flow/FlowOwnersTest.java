@@ -20,7 +20,7 @@ class FlowOwnersTest {
     private final SideBySide.Node two = nodes.add("lb-2");
 
     @Test
-    void shadows_are_dropped_unclaimed_when_their_owner_returns_without_sharing() {
+    void replicated_flows_are_dropped_when_their_owner_restarts_with_replication_disabled() {
         nodes.carry(one, 100);
         nodes.leave(one);
         nodes.run(Duration.ofSeconds(20));
@@ -37,7 +37,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_shadow_passes_to_another_forwarding_node_when_its_owner_stops_sharing() {
+    void a_flow_forwarded_by_two_nodes_stays_replicated_if_one_disables_replication() {
         SideBySide.Node three = nodes.add("lb-3");
         nodes.carry(one, 100);
         for (int second = 0; second < 3; second++) {
@@ -55,7 +55,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_non_sharing_node_is_in_sync_again_after_a_malformed_frame() {
+    void a_malformed_frame_from_a_peer_without_replication_breaks_the_sync_only_briefly() {
         nodes.leave(one);
         nodes.startUnshared(one);
         nodes.run(Duration.ofSeconds(1));
@@ -68,7 +68,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void flows_are_unprotected_if_the_only_peer_does_not_share() {
+    void flows_count_as_unreplicated_if_the_only_peer_has_replication_disabled() {
         nodes.carry(two, 50);
         assertThat(nodes.status(two).unprotected()).isZero();
         nodes.leave(one);
@@ -79,7 +79,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void flows_are_replicated_again_when_their_owner_resumes_sharing() {
+    void flows_are_replicated_again_when_their_owner_enables_replication_again() {
         nodes.carry(one, 100);
         nodes.leave(one);
         nodes.startUnshared(one);
@@ -114,7 +114,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_flow_whose_packets_reach_two_nodes_stays_on_both() {
+    void two_nodes_both_keep_a_flow_while_both_receive_its_packets() {
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
         for (int second = 0; second < 60; second++) {
@@ -128,13 +128,13 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_that_still_forwards_a_flow_resends_it_to_the_peer_that_closed_it() {
+    void an_active_flow_is_replicated_again_to_a_peer_on_which_it_timed_out() {
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
         two.packet(1);
         nodes.run(Duration.ofMillis(10));
 
-        one.close(1); // the flow times out on this node
+        one.close(1); // simulates an idle timeout on node one
         nodes.run(Duration.ofMillis(10));
         assertThat(owner(one, 1)).contains(two.id);
     }
@@ -155,7 +155,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void survivors_claim_all_flows_when_a_second_node_dies_with_the_owner() {
+    void surviving_nodes_take_over_all_flows_when_two_nodes_die_at_once() {
         SideBySide.Node three = nodes.add("lb-3");
         SideBySide.Node four = nodes.add("lb-4");
         nodes.carry(one, 1_000);
@@ -169,9 +169,9 @@ class FlowOwnersTest {
     }
 
     @Test
-    void unclaimed_flows_are_eventually_claimed_by_every_survivor() {
+    void a_node_eventually_takes_over_the_flows_that_no_other_survivor_took_over() {
         nodes.carry(one, 100);
-        nodes.kill(one, Set.of(two.id, new NodeId("lb-3"))); // a node that this one has never met
+        nodes.kill(one, Set.of(two.id, new NodeId("lb-3"))); // lb-3 does not exist, so its share stays unclaimed
         nodes.run(Duration.ofSeconds(1));
         assertThat(two.tables.own).hasSizeBetween(20, 80);
 
@@ -188,7 +188,7 @@ class FlowOwnersTest {
         nodes.start(two, true);
         nodes.run(Duration.ofSeconds(1));
         assertThat(nodes.status(two).peers().get(one.id).shadows()).isEqualTo(100);
-        assertThat(two.tables.own).isEmpty(); // the other node may be starting too
+        assertThat(two.tables.own).isEmpty(); // node two waits, in case node one is also restarting
 
         nodes.run(Duration.ofSeconds(30));
         assertThat(two.tables.own).hasSize(100);
@@ -216,7 +216,7 @@ class FlowOwnersTest {
         nodes.carry(one, 100);
         nodes.leave(one);
         nodes.run(Duration.ofSeconds(20));
-        two.packet(7); // this flow's packets now arrive at the other node
+        two.packet(7); // node two takes over flow 7 by receiving its packet
         nodes.start(one, true);
         nodes.run(Duration.ofSeconds(60));
 
@@ -265,7 +265,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void flows_that_ended_while_the_process_was_dead_are_forgotten_by_its_peer() {
+    void a_peer_drops_the_flows_that_ended_while_their_owner_was_restarting() {
         nodes.carry(one, 100);
         IntStream.range(0, 50).forEach(i -> one.tables.own.remove(SideBySide.key(i)));
         nodes.restart(one, true);
@@ -278,7 +278,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_restarted_process_drops_stale_shadows_when_it_syncs() {
+    void a_restarted_node_drops_stale_replicated_flows_during_its_initial_sync() {
         nodes.carry(one, 100);
         nodes.restart(two, true);
         IntStream.range(0, 30).forEach(one::close);

@@ -27,12 +27,12 @@ class FlowSimulationTest {
     private static final int LAG_MS = 100;
 
     @Test
-    void shadows_match_the_owners_flows_after_any_sequence_of_faults() {
+    void replicated_flows_match_the_originals_after_any_sequence_of_faults() {
         Seed.times(CASES, FlowSimulationTest::storm);
     }
 
     @Test
-    void shadows_converge_in_a_cluster_with_a_version_without_splices() {
+    void replication_converges_if_some_nodes_do_not_support_spliced_flows() {
         Seed.times(CASES / 2, FlowSimulationTest::mixedStorm);
     }
 
@@ -42,7 +42,7 @@ class FlowSimulationTest {
     }
 
     @Test
-    void no_flow_has_two_owners_when_nodes_leave_cleanly_and_return() {
+    void a_clean_restart_never_leaves_a_flow_owned_by_two_nodes() {
         Seed.times(CASES, FlowSimulationTest::cleanRestarts);
     }
 
@@ -51,7 +51,7 @@ class FlowSimulationTest {
         Seed.times(CASES, FlowSimulationTest::departure);
     }
 
-    /** Two runs have the same history if their generators end up returning the same random number. */
+    /** Compares the next random number after two runs. It would almost surely differ if the runs had diverged. */
     @Test
     void the_same_seed_gives_the_same_simulation() {
         long first = Seed.pick();
@@ -74,7 +74,7 @@ class FlowSimulationTest {
         Seed.times(10_000, FlowSimulationTest::departure);
     }
 
-    /** Traces the history if a seed is given, to debug a failed case. */
+    /** Creates a simulation. When a failed seed is being replayed, the simulation also logs every event. */
     private static World world(Random random, int tickMs) {
         World world = new World(random, tickMs);
         return Seed.isGiven() ? world.traced() : world;
@@ -114,7 +114,7 @@ class FlowSimulationTest {
         return deaths.stream().noneMatch(death -> death >= conversation.opened && death - conversation.opened < LAG_MS);
     }
 
-    /** Simulates clean restarts. The data path keeps forwarding while its process is stopped. */
+    /** Simulates clean restarts of the Weir process. The BPF programs keep forwarding while the process is down. */
     private static void cleanRestarts(Random random) {
         World world = world(random, 50);
         Site site = new Site(world, 2 + random.nextInt(2), Duration.ofMinutes(5), LAG_MS);
@@ -197,7 +197,7 @@ class FlowSimulationTest {
         settle(site, world);
     }
 
-    /** No connection opens or closes during the check, so that all events have been sent. */
+    /** Runs the simulation for up to two seconds, until every node's copies match the flows of their owners. */
     private static void settle(Site site, World world) {
         List<String> wrong = List.of("not looked");
         for (int i = 0; i < 200 && !wrong.isEmpty(); i++) {

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/** Flows and frames for tests. */
+/** Creates flow records and replication frames for tests. */
 final class Flows {
 
     private Flows() {}

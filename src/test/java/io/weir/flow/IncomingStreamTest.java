@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The stream of one peer, frame by frame. */
+/** Tests how a node processes the flow replication frames that it receives from one peer. */
 class IncomingStreamTest {
 
     private static final long SECRET = 4711;
@@ -66,7 +66,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void a_comparison_during_a_repair_is_out_of_sync_until_the_repair_ends() {
+    void a_sync_check_requested_during_a_repair_succeeds_only_when_the_repair_ends() {
         syncEmptyTable();
         receive(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
         assertThat(stream.isInSync()).isTrue();
@@ -80,12 +80,12 @@ class IncomingStreamTest {
     }
 
     @Test
-    void a_peer_that_sent_silence_stays_in_sync_until_it_dies() {
+    void a_peer_with_replication_disabled_counts_as_in_sync_until_it_dies() {
         receive(FlowFrame.Silence.FRAME);
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
         assertThat(answers).isEmpty();
-        receive(new FlowFrame.Changes(head(), List.of())); // the SILENCE may have come from an earlier process
+        receive(new FlowFrame.Changes(head(), List.of())); // the peer may have restarted with replication on
         assertThat(stream.isInSync()).isTrue();
         assertThat(answers).singleElement().isInstanceOf(FlowFrame.Again.class);
 
@@ -94,7 +94,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void at_most_twice_the_shadow_capacity_of_flows_is_remembered() {
+    void the_number_of_tracked_peer_flows_is_limited_to_twice_the_table_capacity() {
         tables.capacity = 100;
         begin();
         open(1_000);
@@ -105,7 +105,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void the_initial_sync_writes_in_batches_and_does_not_scan_the_shadow_table() {
+    void the_initial_sync_writes_flows_in_batches_without_scanning_the_table() {
         begin();
         open(1_000);
         receive(new FlowFrame.End(head(), stream.flows().digest()));
@@ -141,7 +141,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void a_peer_that_begins_new_streams_and_sends_nothing_makes_no_progress() {
+    void stream_restarts_without_any_flows_do_not_count_as_sync_progress() {
         for (int attempt = 1; attempt < 20; attempt++) {
             receive(new FlowFrame.Hello(new FlowFrame.Head(attempt, 1, 0), 1, SECRET));
         }

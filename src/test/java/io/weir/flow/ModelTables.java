@@ -25,8 +25,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * A model of the kernel's flow table, with this node's flows and the shadows of peers. Like the real table, it survives
- * the process.
+ * An in-memory model of the BPF flow table. It holds this node's own flows and shadows, which are copies of the flows
+ * of peers. Like the pinned BPF map, it survives a restart of the process.
  */
 final class ModelTables implements OwnFlows, Shadows {
 
@@ -41,7 +41,7 @@ final class ModelTables implements OwnFlows, Shadows {
     private final int sliceFlows;
     private BiConsumer<Boolean, FlowRecord> events = (open, flow) -> {};
 
-    /** The close flags of this node's flows, and the latest that a peer has reported. */
+    /** The FIN and RST flags of each flow. For a peer's flow, these are the flags that the peer last reported. */
     final Map<Key, CloseFlags> closeFlags = new HashMap<>();
 
     int probeRequests;
@@ -80,7 +80,7 @@ final class ModelTables implements OwnFlows, Shadows {
         }
     }
 
-    /** @param seen the time of the last packet, with the data path's resolution */
+    /** @param seen the time of the last packet, updated at most once a second as in the real data path */
     record Own(Way way, long created, long seen) {}
 
     record Shadow(NodeId owner, Way way, long created, long heard) {}
@@ -89,7 +89,7 @@ final class ModelTables implements OwnFlows, Shadows {
         this(clock, table, sliceFlows, _ -> {});
     }
 
-    /** @param trace receives every change */
+    /** @param trace receives a description of every change to the table, for debugging */
     ModelTables(LongSupplier clock, long table, int sliceFlows, Consumer<Supplier<String>> trace) {
         this.clock = clock;
         this.trace = trace;
@@ -97,7 +97,7 @@ final class ModelTables implements OwnFlows, Shadows {
         this.sliceFlows = sliceFlows;
     }
 
-    /** Receives the data path's events. */
+    /** Sets the callback for flow events. Its first argument is true if a flow was opened, and false if closed. */
     void onEvent(BiConsumer<Boolean, FlowRecord> consumer) {
         events = consumer;
     }
@@ -109,8 +109,8 @@ final class ModelTables implements OwnFlows, Shadows {
     }
 
     /**
-     * Simulates a packet of a known flow, which promotes a shadow. Returns the flow's target; empty if the flow is
-     * unknown.
+     * Simulates the arrival of a packet. If its flow was replicated from a peer, this node becomes the flow's owner.
+     * Returns the flow's target, or empty if the flow is unknown.
      */
     Optional<Way> packet(Key key) {
         Own carried = own.get(key);
@@ -128,7 +128,7 @@ final class ModelTables implements OwnFlows, Shadows {
         return Optional.of(shadow.way());
     }
 
-    /** The target of the next packet. */
+    /** Returns the target to which the flow's next packet would be sent, or empty if the flow is unknown. */
     Optional<Way> way(Key key) {
         return Optional.ofNullable(own.get(key))
                 .map(Own::way)
@@ -138,7 +138,7 @@ final class ModelTables implements OwnFlows, Shadows {
     private void carry(Key key, Way way, long created) {
         trace.accept(() -> line(key, "carry to " + way.target()));
         own.put(key, new Own(way, created, clock.getAsLong()));
-        shadows.remove(key); // a peer's earlier connection with these addresses is over
+        shadows.remove(key); // the new flow replaces a peer's flow with the same 5-tuple
         events.accept(true, record(key, way, clock.getAsLong() - created, 0));
     }
 

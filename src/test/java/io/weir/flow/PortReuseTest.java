@@ -7,7 +7,10 @@ import io.weir.model.Endpoint;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A client reuses a port, while a node that was offline still has the earlier connection from that port. */
+/**
+ * Tests source port reuse. A client opens a second connection with the same 5-tuple, and a node that was offline then
+ * reports the first, stale connection to its peers.
+ */
 class PortReuseTest {
 
     private static final String EARLIER = "10.1.0.5:8080";
@@ -17,7 +20,10 @@ class PortReuseTest {
     private final SideBySide.Node one = nodes.add("lb-1");
     private final SideBySide.Node other = nodes.add("lb-3");
 
-    /** Opens a second connection from the same port, on a node that is offline when the first one is reported again. */
+    /**
+     * Opens two connections with the same 5-tuple on different nodes, then makes the first node report its stale
+     * connection again. Returns the node with the newer connection, which is offline at that point.
+     */
     private SideBySide.Node openLater() {
         other.open(1, EARLIER);
         nodes.run(Duration.ofSeconds(1));
@@ -33,7 +39,7 @@ class PortReuseTest {
     }
 
     @Test
-    void the_later_connection_wins_even_if_the_earlier_one_is_reported_after_it() {
+    void the_newer_of_two_connections_with_the_same_5_tuple_wins_regardless_of_report_order() {
         SideBySide.Node two = openLater();
         assertWay(one, LATER);
         assertThat(one.tables.count(two.id)).isEqualTo(1);
@@ -45,7 +51,7 @@ class PortReuseTest {
     }
 
     @Test
-    void the_earlier_connection_is_requested_again_when_the_later_one_ends() {
+    void an_older_connection_with_the_same_5_tuple_is_fetched_again_when_the_newer_one_ends() {
         SideBySide.Node two = openLater();
         two.close(1);
         nodes.start(two, true);

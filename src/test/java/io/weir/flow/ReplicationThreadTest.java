@@ -27,7 +27,7 @@ class ReplicationThreadTest {
         threads.forEach(ReplicationThread::close);
     }
 
-    /** A flow table with this many numbered flows. Walks wait for the latch. */
+    /** A fake flow table with a given number of flows. A scan of the table blocks until the latch opens. */
     private static class Carried extends NoFlows {
         private final int flows;
         private final CountDownLatch walks;
@@ -73,7 +73,7 @@ class ReplicationThreadTest {
         other.up(link(to, from, one));
     }
 
-    /** A link without its own thread: the sender blocks while the receiver's queue is full. */
+    /** Returns a link that delivers frames on the sender's thread, and blocks while the receiver's queue is full. */
     private static PeerLink link(NodeId from, NodeId to, ReplicationThread there) {
         return new TestLink(to, true, frame -> {
             there.frame(from, frame);
@@ -100,13 +100,13 @@ class ReplicationThreadTest {
     }
 
     @Test
-    void a_walk_recovers_the_events_that_overflowed_the_queue() {
+    void a_table_scan_recovers_the_flows_whose_events_overflowed_the_queue() {
         CountDownLatch walks = new CountDownLatch(1);
         ReplicationThread one = start(ONE, new Carried(MANY, walks), new ModelTables(System::nanoTime, 1, 1));
         ReplicationThread two = start(TWO, new NoFlows(), held);
         link(ONE, one, TWO, two);
 
-        // The replication thread is blocked in the walk while events keep arriving.
+        // The replication thread is blocked in a table scan, so these events overflow its queue.
         IntStream.range(0, MANY).forEach(i -> one.opened(Flows.numbered(i), System.nanoTime()));
         walks.countDown();
 

@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
-/** Nodes in one thread, whose frames arrive one millisecond later. */
+/** Runs the flow replication of several nodes in one thread. Each frame takes one simulated millisecond to arrive. */
 final class SideBySide {
 
     static final Duration DIGESTS = Duration.ofSeconds(2);
@@ -33,13 +33,13 @@ final class SideBySide {
     /** The maximum number of frames in transit. */
     int room = 1_000;
 
-    /** The nodes whose version does not support splices. Read when a link comes up. */
+    /** The nodes that simulate an old version without spliced (SNI-routed) flows. Changes affect only new links. */
     final Set<NodeId> earlier = new TreeSet<>();
 
-    /** The nodes whose version supports splices, but not translated sources. */
+    /** The nodes that simulate an old version that can replicate SNI-routed flows, but not full NAT flows. */
     final Set<NodeId> withoutSources = new TreeSet<>();
 
-    /** The nodes whose version supports all kinds of flows, but not close flags. */
+    /** The nodes that simulate an old version that can replicate all flows, but not their FIN and RST flags. */
     final Set<NodeId> withoutCloseFlags = new TreeSet<>();
 
     final class Node {
@@ -142,7 +142,7 @@ final class SideBySide {
         living.put(node.id, node);
     }
 
-    /** Gives one node a new link to another. */
+    /** Reconnects one node to another, which restarts the replication stream between them. */
     void relink(Node from, Node to) {
         from.link(to);
     }
@@ -158,7 +158,7 @@ final class SideBySide {
         living.values().forEach(other -> other.exchange.dead(node.id, survivors, now));
     }
 
-    /** Kills two nodes at once; the others notice one after the other. */
+    /** Kills two nodes at once. The survivors detect the second death {@code between} later than the first. */
     void kill(Node first, Node second, Duration between) {
         living.remove(first.id);
         living.remove(second.id);
@@ -169,7 +169,7 @@ final class SideBySide {
         living.values().forEach(other -> other.exchange.dead(second.id, living.keySet(), now));
     }
 
-    /** @param keeps whether the tables survive the restart */
+    /** @param keeps true to restart only the process and keep the flow tables, false to simulate a reboot */
     void restart(Node node, boolean keeps) {
         living.remove(node.id);
         living.values().forEach(other -> other.exchange.down(node.id));
@@ -188,7 +188,7 @@ final class SideBySide {
         join(node);
     }
 
-    /** Starts a node that has left, with its flows, but without replication. */
+    /** Restarts a stopped node with replication disabled. The node keeps its flow tables. */
     void startUnshared(Node node) {
         for (Node other : living.values()) {
             DisabledReplication unshared = new DisabledReplication();

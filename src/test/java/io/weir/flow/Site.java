@@ -38,7 +38,7 @@ final class Site {
     private long tables;
     private long lives;
 
-    /** The seed of the routers' ECMP hash. If it is 0 or 1, all packets go to one node. */
+    /** The seed of the simulated ECMP hash. The values 0 and 1 disable ECMP and send all packets to one node. */
     private int shuffle;
 
     /** A client's connection, as the client sees it. */
@@ -46,13 +46,13 @@ final class Site {
         final Key key;
         final Way way;
         final long opened;
-        /** The hosts that had the connection soon after it was opened. */
+        /** The hosts to which the connection was replicated within the allowed replication lag. */
         final Set<Machine> replicas = new HashSet<>();
 
         long lastPacket;
         boolean over;
 
-        /** Whether a packet reached a node that should have had the connection, but did not. */
+        /** Whether a packet reached a node that should have known the connection by then but did not, causing a RST. */
         boolean reset;
 
         Conversation(Key key, Way way, long opened) {
@@ -71,7 +71,7 @@ final class Site {
         this(world, nodes, timeout, lagMs, Set.of());
     }
 
-    /** @param earlier the nodes whose version does not support splices */
+    /** @param earlier the nodes that simulate an older version, which cannot replicate spliced (SNI-routed) flows */
     Site(World world, int nodes, Duration timeout, int lagMs, Set<NodeId> earlier) {
         this.earlier = earlier;
         this.world = world;
@@ -82,7 +82,7 @@ final class Site {
             machines.put(id, machine());
             world.add(id, host -> {
                 if (hostDies.contains(id) && host.boot() > 1) {
-                    machines.put(id, machine()); // the reboot has cleared its memory
+                    machines.put(id, machine()); // a reboot loses the flow tables
                     if (unready.add(id)) {
                         getReady(id, false);
                     }
@@ -129,7 +129,10 @@ final class Site {
         shuffle = world.random().nextInt(4);
     }
 
-    /** Whether a node receives packets. After a reboot, it must first be in sync with all other nodes for a second. */
+    /**
+     * Whether the routers send packets to a node. A rebooted node gets packets only after it has been in sync with all
+     * its peers for one second.
+     */
     private boolean forwards(NodeId id) {
         return !unready.contains(id) && (world.process(id).isPresent() || !hostDies.contains(id));
     }
@@ -165,7 +168,10 @@ final class Site {
         return Optional.of(forwarding.get(place % forwarding.size()));
     }
 
-    /** Records which nodes have the connection after the replication lag. They must never send it to another target. */
+    /**
+     * Waits for the replication lag, then records which hosts know the connection. The simulation later checks that
+     * these hosts never send the connection to a different target.
+     */
     private void recordReplicas(Conversation conversation) {
         world.in(
                 lagMs,
@@ -216,7 +222,8 @@ final class Site {
     }
 
     /**
-     * Spliced connections all have the same target, so that connections on the same port differ only in their offsets.
+     * Picks a target for a new connection, and makes some TCP connections spliced (SNI-routed). All spliced connections
+     * get the same target, to test that replication tells them apart by their sequence offsets alone.
      */
     private Way way(NodeId node, Key key) {
         if (key.protocol() == Protocol.TCP

@@ -8,7 +8,10 @@ import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Spliced flows between two current nodes and one node of a version without splices. */
+/**
+ * Tests the replication of spliced flows, which are SNI-routed connections whose TCP sequence numbers are shifted by an
+ * offset. The cluster has two current nodes and one older node that does not support such flows.
+ */
 class SplicedFlowsTest {
 
     private static final Duration MOMENT = Duration.ofMillis(300);
@@ -25,7 +28,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void an_earlier_version_gets_only_plain_flows_until_it_is_upgraded() {
+    void an_older_node_receives_no_spliced_flows_until_it_is_upgraded() {
         one.open(1);
         one.splice(2, -7);
         assertEarlierHoldsWithoutRepair(1);
@@ -74,7 +77,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void an_earlier_version_is_not_asked_repeatedly_for_a_flow_that_a_spliced_one_replaced() {
+    void a_spliced_flow_that_replaces_the_flow_of_an_older_node_causes_no_resync() {
         earlier.open(1);
         nodes.run(MOMENT);
         one.splice(1, 7);
@@ -85,12 +88,12 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void digests_detect_a_shadow_that_differs_only_in_its_offset() {
+    void the_digest_detects_a_replicated_flow_with_a_wrong_sequence_offset() {
         one.splice(1, 7);
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
-        nodes.relink(one, earlier); // the walk for this peer corrects the owner's index
+        nodes.relink(one, earlier); // triggers a table scan, so node one's digest includes the change
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);
     }

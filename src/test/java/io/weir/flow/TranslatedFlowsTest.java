@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Flows with a translated source between two current nodes and one node of each earlier version. */
+/** Tests the replication of full NAT flows in a cluster of two current nodes and one node of each older version. */
 class TranslatedFlowsTest {
 
     private static final Duration MOMENT = Duration.ofMillis(300);
@@ -43,7 +43,7 @@ class TranslatedFlowsTest {
     }
 
     @Test
-    void each_node_gets_only_the_flow_kinds_it_supports_and_needs_no_repair() {
+    void each_node_receives_only_the_flow_types_that_its_version_supports() {
         one.open(1);
         one.splice(2, 7);
         Way plain = open(3, Flows.numbered(3), 2003, false);
@@ -80,7 +80,7 @@ class TranslatedFlowsTest {
     }
 
     @Test
-    void translated_flows_are_unprotected_without_a_capable_peer_or_with_a_host_bound_source() {
+    void full_nat_flows_count_as_unprotected_if_no_peer_could_take_them_over() {
         open(1, Flows.numbered(1), 2001, false);
         open(2, Flows.numbered(2), 2002, true);
         nodes.run(MOMENT);
@@ -92,12 +92,12 @@ class TranslatedFlowsTest {
     }
 
     @Test
-    void digests_detect_a_shadow_that_differs_only_in_its_source_port() {
+    void the_digest_detects_a_replicated_flow_with_a_wrong_source_port() {
         open(1, Flows.numbered(1), 2001, false);
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         Way other = open(1, Flows.numbered(1), 2002, false);
-        nodes.relink(one, first); // the walk for this peer corrects the owner's index
+        nodes.relink(one, first); // triggers a table scan, so node one's digest includes the change
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
 
         assertThat(two.tables.way(SideBySide.key(1))).contains(other);

@@ -27,7 +27,7 @@ class VipMovesTest {
     }
 
     @Test
-    void a_new_master_claims_the_open_connections_after_the_delay_and_leaves_the_closed_ones() {
+    void a_new_vrrp_master_takes_over_only_the_open_connections_after_a_delay() {
         master.setCloseFlags(0, new CloseFlags(CloseFlags.CLIENT_FIN));
         master.setCloseFlags(1, new CloseFlags(CloseFlags.RESET));
         hasAddresses(backup, VIP);
@@ -40,7 +40,7 @@ class VipMovesTest {
     }
 
     @Test
-    void no_connection_is_claimed_for_an_unrelated_address_or_a_briefly_held_vip() {
+    void a_node_that_has_the_vip_only_briefly_takes_over_no_connections() {
         hasAddresses(backup, VIP);
         hasAddresses(backup, IpAddress.parse("192.0.2.81"));
         nodes.run(VipMoves.DELAY.plus(MOMENT));
@@ -48,7 +48,7 @@ class VipMovesTest {
     }
 
     @Test
-    void a_node_that_loses_an_address_probes_its_idle_connections_once() {
+    void a_node_probes_its_idle_connections_once_after_losing_the_vip() {
         int before = master.tables.probeRequests;
         hasAddresses(master);
         nodes.run(VipMoves.DELAY.minus(MOMENT));

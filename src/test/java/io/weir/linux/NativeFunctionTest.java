@@ -15,7 +15,7 @@ class NativeFunctionTest {
     private static final NativeFunction ATOI = NativeFunction.libc("atoi", JAVA_INT, ADDRESS);
 
     @Test
-    void seven_arguments_of_all_kinds_reach_a_variadic_function() {
+    void a_variadic_function_can_be_called_with_seven_arguments_of_mixed_types() {
         NativeFunction format = NativeFunction.libc(
                 "snprintf", JAVA_INT, ADDRESS, JAVA_LONG, ADDRESS, JAVA_INT, JAVA_LONG, ADDRESS, JAVA_INT);
         try (Arena arena = Arena.ofConfined()) {

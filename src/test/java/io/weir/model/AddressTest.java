@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class AddressTest {
 
-    /** RFC 5952, sections 4 and 5. */
+    /** The expected forms follow the rules of RFC 5952, sections 4 and 5. */
     @ParameterizedTest
     @CsvSource({
         "2001:0db8:0000:0000:0000:0000:0000:0001, 2001:db8::1",

@@ -20,7 +20,10 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Guards the hidden fields of released records, which {@link AnnotatedList} explains. */
+/**
+ * Some public records cannot get new components without breaking the Java API, so they store newer fields in an {@link
+ * AnnotatedList}. These tests check that copying such a record never loses those hidden fields.
+ */
 class HiddenFieldsTest {
 
     /**
@@ -73,7 +76,7 @@ class HiddenFieldsTest {
         assertThat(forbiddenConstructions(WEIR)).as("use a with method").isEmpty();
     }
 
-    /** Examples of the mistake: both methods lose the options of the targets. */
+    /** Deliberately wrong code for the rule to detect: both methods copy a group and lose its target options. */
     static final class LosesFields {
 
         Group byCall(Group group) {
@@ -105,7 +108,7 @@ class HiddenFieldsTest {
                 .isSubsetOf(CREATORS.keySet().stream().map(Class::getName).toList());
     }
 
-    /** Sets each component to a plain copy of its own value. The result must be equal, including the hidden fields. */
+    /** Calls each {@code with} method with the record's current value. The result must equal the original record. */
     @Test
     void every_with_method_keeps_the_hidden_fields() throws ReflectiveOperationException {
         Proxy proxy = WITH_HIDDEN_FIELDS.proxies().getFirst();
@@ -150,7 +153,7 @@ class HiddenFieldsTest {
                 control);
     }
 
-    /** Calls the method with the value of each accessor that has the type of its parameter. */
+    /** Calls a {@code with} method once for each of the record's values that fits its parameter type. */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();
         for (Method accessor : record.getClass().getDeclaredMethods()) {

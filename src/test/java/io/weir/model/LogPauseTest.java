@@ -9,12 +9,12 @@ import org.junit.jupiter.api.Test;
 
 class LogPauseTest {
 
-    private long now = Long.MAX_VALUE - 5; // the clock may begin anywhere, and wrap around
+    private long now = Long.MAX_VALUE - 5; // starts near the maximum, to test that the clock can wrap around
     private final LogPause pause = new LogPause(Duration.ofNanos(10), () -> now);
     private final List<String> written = new ArrayList<>();
 
     @Test
-    void messages_within_the_pause_are_suppressed_and_counted() {
+    void log_messages_within_the_rate_limit_interval_are_suppressed_and_counted() {
         for (int i = 0; i < 25; i++) {
             pause.write(written::add);
             now++;

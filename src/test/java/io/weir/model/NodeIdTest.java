@@ -16,7 +16,7 @@ class NodeIdTest {
     }
 
     @Test
-    void a_name_has_at_most_64_characters() {
+    void a_node_name_longer_than_64_characters_is_refused() {
         assertThat(new NodeId("x".repeat(64)).name()).hasSize(64);
         assertThatIllegalArgumentException().isThrownBy(() -> new NodeId("x".repeat(65)));
     }

@@ -29,7 +29,7 @@ class ProxyTest {
     }
 
     @Test
-    void a_copy_keeps_its_options_and_never_takes_those_of_another_proxy() {
+    void a_modified_copy_of_a_proxy_keeps_exactly_the_options_of_the_original() {
         assertThat(List.of(
                         retrying.withDefaultGroup(GROUP),
                         retrying.withSourceRoutes(List.of()),

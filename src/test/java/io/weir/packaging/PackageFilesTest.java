@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class PackageFilesTest {
 
-    /** A stub of the functions that zsh's completion system provides. */
+    /** A zsh script that runs Weir's completion, with stubs in place of zsh's own completion functions. */
     private static final String SYSTEM = """
             compadd() { print -r -- ${(P)2} }
             _files() { print files }
@@ -51,7 +51,7 @@ class PackageFilesTest {
     @ParameterizedTest
     @CsvSource({"weir doc, doctor", "weir setup --vi, --vip", "weir check -c /etc/passw, files", "weir cluster d, diff"
     })
-    void commands_options_and_files_are_completed(String typed, String offered) {
+    void completion_in_zsh_offers_commands_options_and_files(String typed, String offered) {
         assertThat(Run.command("zsh", "-f", "-c", SYSTEM, "zsh", files.toString(), typed))
                 .isEqualTo(offered + "\n");
     }

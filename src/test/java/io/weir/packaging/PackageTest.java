@@ -27,10 +27,10 @@ class PackageTest {
     private Path directory;
 
     @Test
-    // the timeout only catches a hang; the test takes eight minutes alongside other tests
+    // The test takes eight minutes when it runs alongside other tests. The timeout only catches a hang.
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
-    void the_package_installs_serves_reloads_reboots_upgrades_and_purges_on_a_fresh_debian() throws Exception {
-        // Each of the two tasks keeps one processor busy.
+    void the_package_works_from_installation_to_purge_on_a_fresh_debian_system() throws Exception {
+        // Prepare the Debian root file system while the package builds, because each task uses only one CPU.
         try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
             Future<String> debian = beside.submit(() -> run("bash", "-ec", DEBIAN));
             assertThat(run("./weir", "package")).contains("MiB");

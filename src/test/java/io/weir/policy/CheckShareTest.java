@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The choice of nodes that check a target. */
+/** Tests how the cluster chooses the nodes that run a target's health checks. */
 class CheckShareTest {
 
     /** The expected checkers must never change, because nodes of different versions must choose the same ones. */

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A circuit with a simulated target: the connections that the circuit lets through determine what it sees next. */
+/** Tests a circuit breaker against a simulated target. The results of the admitted connections drive the breaker. */
 class CircuitLoopTest {
 
     private static final CircuitBreaker BREAKER =
@@ -66,14 +66,14 @@ class CircuitLoopTest {
         return new Sample(started, concluded, errors);
     }
 
-    /** The behaviour of the target. */
+    /** How the simulated target responds to new connections. */
     enum Behavior {
         GOOD,
-        /** Answers each SYN with a RST. */
+        /** The target answers each SYN with a RST. */
         REFUSES,
-        /** Accepts, and resets within a second. */
+        /** The target accepts each connection and resets it within a second. */
         RESETS_EARLY,
-        /** Does not answer. The error is counted when the handshake has timed out, 30 seconds later. */
+        /** The target never answers. Each error is counted 30 seconds later, when the handshake times out. */
         ANSWERS_NOTHING
     }
 
@@ -89,8 +89,8 @@ class CircuitLoopTest {
 
         assertThat(loop.closings).isZero();
         long trials = 600 / 30;
-        // The counters are read once a second, so each trial can overshoot by one second of connections at a quarter of
-        // the weight.
+        // A half-open circuit should admit 3 trial connections. The counters are read only once a second, so it can
+        // admit one more second of traffic, which is a quarter of the normal 20 connections.
         assertThat(loop.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 
@@ -103,7 +103,7 @@ class CircuitLoopTest {
                 loop.run(behavior, seconds);
                 assertThat(loop.circuit).as("%s", behavior).isNotInstanceOf(Closed.class);
 
-                // Time for the last bad results, reset-timeout, the growth of the trial share, and the trial itself.
+                // The seconds are for: late errors, the reset timeout, the ramp-up of trial traffic, and the trial.
                 loop.run(Behavior.GOOD, 30 + 30 + 21 + 31);
 
                 assertThat(loop.circuit).as("%s", behavior).isInstanceOf(Closed.class);
@@ -121,7 +121,7 @@ class CircuitLoopTest {
         assertThat(loop.openings).isZero();
     }
 
-    /** A target and its data path; each step is one second. */
+    /** Simulates a target, its circuit breaker and its connection counters in steps of one second. */
     private static final class Loop {
         private static final int HANDSHAKE_TIMEOUT = 30;
 

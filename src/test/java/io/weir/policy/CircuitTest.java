@@ -17,8 +17,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class CircuitTest {
 
     /**
-     * Opens at 5 errors within a minute; with 10 or more connections, the error rate must also reach 50 %. Tries 3
-     * connections after 30 seconds.
+     * This circuit breaker opens after 5 errors in a minute. If there were 10 or more connections, the error rate must
+     * also reach 50 %. After 30 seconds, it becomes half-open and admits 3 trial connections.
      */
     private static final CircuitBreaker BREAKER =
             new CircuitBreaker(true, 5, 0.5, 3, Duration.ofSeconds(30), 10, Duration.ofMinutes(1));
@@ -119,7 +119,8 @@ class CircuitTest {
     }
 
     /**
-     * Columns: the target's usual connections in the window, the seconds on trial, and the expected share in percent.
+     * The columns are a description, the target's normal number of connections per window, the seconds since the
+     * circuit became half-open, and the percentage of its normal traffic that the target should get.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -132,7 +133,8 @@ class CircuitTest {
             it had hardly any         | 5       | 0  | 25
             nobody ever counted       | 0       | 0  | 25
             """)
-    void the_trial_share_starts_small_and_doubles(String situation, long usual, long seconds, long percent) {
+    void the_traffic_of_a_half_open_circuit_starts_small_and_doubles(
+            String situation, long usual, long seconds, long percent) {
         Circuit halfOpen = new HalfOpen(Trial.start(usual, 3, 5000), usual);
 
         double share = halfOpen.applied(Candidate.of(50), BREAKER, 5000 + seconds * 1000)
@@ -143,7 +145,7 @@ class CircuitTest {
     }
 
     @Test
-    void a_full_trial_admits_no_more_connections() {
+    void a_half_open_circuit_admits_no_more_than_its_trial_connections() {
         Circuit filled = new HalfOpen(Trial.start(60, 3, 5000), 60)
                 .on(new Event.Counted(new Sample(3, 1, 0)), BREAKER, 6000)
                 .state();
@@ -166,7 +168,7 @@ class CircuitTest {
         };
     }
 
-    /** Returns the named state at time 0. In the last three states, the trial started long before that. */
+    /** Returns the named circuit state at time 0. SETTLED, WAITED and the default became half-open long ago. */
     private static Circuit state(String name) {
         long longAgo = -100_000;
         Circuit fresh = new HalfOpen(Trial.start(60, 3, 0), 60);

@@ -24,7 +24,7 @@ class DrainTest {
     private static final long IN_TIME = 30_999;
     private static final long DEADLINE = 31_000;
 
-    /** A drain that started at 1,000 with 10 connections; the last count was 3. */
+    /** A drain that started at time 1,000 ms with 10 connections, of which 3 are left. */
     private static final Course COURSE = new Course(1000, TIMEOUT, 10, 3, Set.of());
 
     @Test
@@ -81,14 +81,14 @@ class DrainTest {
     }
 
     @Test
-    void only_a_cancelled_drain_restores_the_weight() {
+    void a_drained_target_regains_its_weight_only_if_the_drain_is_cancelled() {
         assertThat(Arrays.stream(new String[] {"DRAINING", "COMPLETED", "TIMED_OUT", "CANCELLED"})
                         .filter(name -> !state(name).withholdsWeight()))
                 .containsExactly("CANCELLED");
     }
 
     @Test
-    void a_running_drain_has_a_deadline_and_an_ended_one_an_end_time() {
+    void a_drain_has_a_deadline_while_running_and_an_end_time_afterwards() {
         assertThat(state("DRAINING").endedAt()).isEmpty();
         assertThat(state("DRAINING").nextChange()).hasValue(DEADLINE);
         for (String name : List.of("COMPLETED", "TIMED_OUT", "CANCELLED")) {
@@ -98,7 +98,7 @@ class DrainTest {
     }
 
     @Test
-    void counts_are_still_recorded_after_the_timeout() {
+    void a_drain_keeps_updating_its_connection_count_after_it_times_out() {
         assertThat(state("TIMED_OUT").on(new Event.Counted(0), 40_000).state())
                 .isEqualTo(new TimedOut(new Course(1000, TIMEOUT, 10, 0, Set.of()), 9000));
     }

@@ -6,8 +6,8 @@ import io.weir.model.Protocol;
 import java.util.Optional;
 
 /**
- * The Java version of {@code bpf/select/maglev.h}: computes the slot of a new flow. All words are numbers in network byte order, so both
- * sides compute the same on any machine.
+ * A Java copy of the hash in {@code bpf/select/maglev.h}, which selects the Maglev table slot of a new flow. Both
+ * implementations read their input in network byte order, so they agree on every CPU architecture.
  */
 public final class FlowHash {
 

@@ -16,7 +16,7 @@ class FlowHashTest {
     private static final IpAddress CLIENT = IpAddress.parse("192.0.2.9");
     private static final IpAddress VIP = IpAddress.parse("203.0.113.1");
 
-    /** The expected values come from CPython's SipHash-1-3, which uses this key with PYTHONHASHSEED=0. */
+    /** The expected values were computed with CPython, which uses SipHash-1-3 with a zero key if PYTHONHASHSEED=0. */
     @Test
     void the_keyed_hash_is_siphash() {
         long first = 0x0706050403020100L;

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Whether 100,000 flows follow the weights, with the data path's hash and lookup. */
+/** Tests that the data path's hash spreads 100,000 flows over the targets in proportion to their weights. */
 class FlowSpreadTest {
 
     private static final int FLOWS = 100_000;
@@ -42,7 +42,7 @@ class FlowSpreadTest {
     enum Flows {
         RANDOM_V4,
         RANDOM_V6,
-        /** One client with consecutive ports, as a proxy or a load generator. */
+        /** A single client that uses consecutive source ports, as a proxy or a load generator would. */
         ONE_CLIENT_PORTS_IN_SEQUENCE,
         /** Clients with consecutive addresses, with session persistence. */
         PERSISTENT_CLIENTS_IN_SEQUENCE;

@@ -18,8 +18,8 @@ class HealthTrackTest {
     private static final HealthCheck CHECK = check(HealthCheck.Type.TCP, 2, 3);
 
     /**
-     * Tests every status with every result, both one check before the threshold (2 successes or 3 failures) and at the
-     * threshold.
+     * Applies a passed and a failed check to each health status, both below and at the threshold for a status change.
+     * The thresholds are 2 successes and 3 failures in a row.
      */
     @ParameterizedTest(name = "{0} after {1} successes or {2} failures in a row, and one {3}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -71,7 +71,7 @@ class HealthTrackTest {
     }
 
     @Test
-    void only_an_unhealthy_target_may_not_serve() {
+    void unhealthy_is_the_only_status_that_takes_a_target_out_of_service() {
         assertThat(List.of(Status.values()).stream()
                         .filter(status -> !new HealthTrack(CHECK, status, 0, 0, OptionalLong.empty()).mayServe())
                         .collect(Collectors.toList()))

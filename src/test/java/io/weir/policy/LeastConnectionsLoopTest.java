@@ -17,12 +17,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Least connections as a feedback loop with simulated targets. */
+/** Tests that the least-connections algorithm is stable, by running it repeatedly against simulated targets. */
 class LeastConnectionsLoopTest {
 
     private static final double ARRIVALS = 2000;
 
-    /** At the start, the first target has all connections. */
+    /** Each simulation starts fully unbalanced, with all connections on the first target. */
     @ParameterizedTest(name = "connections that live {0} updates, weights {1}, weighted {2}")
     @CsvSource({
         "0.05, 1 1, true",
@@ -60,13 +60,14 @@ class LeastConnectionsLoopTest {
     }
 
     /**
-     * The peak of each swing around the goal, in order. Distances below the algorithm's precision are ignored.
+     * Returns the amplitude of each oscillation around the ideal share of connections. Deviations below 0.1, the
+     * algorithm's precision, are ignored.
      *
-     * @param distances the distances from the goal, on the scale on which the loop is linear
+     * @param distances the deviation from the ideal share after each update, on a logit scale
      */
     private static List<Double> swings(List<Double> distances) {
         List<Double> swings = new ArrayList<>();
-        double furthest = Math.log(1000); // near the start
+        double furthest = Math.log(1000); // approximates the initial deviation
         boolean above = true;
         for (double distance : distances) {
             if (Math.abs(distance) > 0.1 && distance > 0 != above) {
@@ -90,7 +91,7 @@ class LeastConnectionsLoopTest {
     }
 
     @Test
-    void random_arrivals_and_departures_are_not_amplified() {
+    void least_connections_stays_balanced_when_connections_open_and_close_at_random() {
         Seed.times(30, random -> {
             double[] weights = random.doubles(2 + random.nextInt(5), 1, 10).toArray();
             double lifetime = 0.5 + 20 * random.nextDouble();
@@ -165,7 +166,7 @@ class LeastConnectionsLoopTest {
             return weighted ? weights[target] / Arrays.stream(weights).sum() : 1.0 / weights.length;
         }
 
-        /** The ratio of the target's connections to its goal. */
+        /** Returns the target's actual share of connections divided by its ideal share. */
         double held(int target) {
             return counts[target] / Arrays.stream(counts).sum() / wanted(target);
         }

@@ -15,8 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LeastConnectionsTest {
 
     /**
-     * Columns: the connections, the weights, whether weights count, and the shares of new connections after one update,
-     * in percent.
+     * The columns are a description, each target's connections/weight, whether the algorithm uses weights, and the
+     * expected percentage of new connections that each target gets after one update.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -41,7 +41,7 @@ class LeastConnectionsTest {
     }
 
     @Test
-    void a_returning_target_starts_at_level_one() {
+    void a_target_that_is_added_again_starts_with_its_configured_weight() {
         LeastConnections uneven = LeastConnections.START;
         for (int i = 0; i < 20; i++) {
             uneven = uneven.after(loads("100/1 1/1"), true);
@@ -53,7 +53,7 @@ class LeastConnectionsTest {
     }
 
     @Test
-    void a_small_change_keeps_the_same_levels() {
+    void a_small_imbalance_does_not_change_the_weights() {
         LeastConnections even = LeastConnections.START.after(loads("100/1 100/1"), true);
 
         assertThat(even.after(loads("101/1 99/1"), true)).isSameAs(even);

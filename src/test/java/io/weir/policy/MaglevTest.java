@@ -38,9 +38,11 @@ class MaglevTest {
         assertThat(Arrays.hashCode(slots)).isEqualTo(2001130925);
     }
 
-    /** Groups with session persistence use these tables, which hash only the targets' addresses. */
+    /**
+     * With session persistence, the table ignores target ports, so that a client reaches the same host on every port.
+     */
     @Test
-    void the_same_hosts_have_the_same_slots_whatever_their_ports() {
+    void a_table_for_session_persistence_does_not_depend_on_the_target_ports() {
         int[] weights = {50, 30, 20};
         int[] web = Maglev.slots(Maglev.hosts(onPorts(8080, 8080, 8080)), weights, 4099);
         assertThat(Maglev.slots(Maglev.hosts(onPorts(9000, 443, 0)), weights, 4099))

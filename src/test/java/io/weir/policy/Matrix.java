@@ -32,7 +32,7 @@ record Matrix(String text) {
         }
     }
 
-    /** The text of a cell for a transition. */
+    /** Returns a transition as it appears in the table: the name of the next state, or "refused". */
     static <S> String cell(Transition<S> transition, S before, Function<S, String> name) {
         return switch (transition.outcome()) {
             case REFUSED -> {

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class RecoveryTest {
 
-    /** The target returned at 5,000 ms. */
+    /** In every case, the target became healthy again at time 5,000 ms. */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
             just back                        | 10000 | 5000      | 25  | 15000

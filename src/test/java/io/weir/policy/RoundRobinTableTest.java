@@ -17,7 +17,7 @@ class RoundRobinTableTest {
     }
 
     @Test
-    void shares_are_nearly_exact_from_any_start_and_exact_after_whole_rounds() {
+    void round_robin_follows_the_weights_from_any_starting_slot() {
         Seed.times(200, random -> {
             int[] weights = random.ints(2 + random.nextInt(7), 1, 20).toArray();
             int round = IntStream.of(weights).sum();

@@ -78,8 +78,8 @@ class SharedFactTest {
     }
 
     /**
-     * Uses few different values, so that many facts collide. Equal times occur, too, because a node whose clock jumped back may
-     * use a time twice.
+     * Returns a random piece of shared target state. The values come from small ranges, to provoke merge conflicts.
+     * Equal timestamps are included, because a node can reuse a timestamp after its clock jumps back.
      */
     private static SharedFact fact(Kind kind, Random random) {
         return switch (kind) {
@@ -114,7 +114,10 @@ class SharedFactTest {
         return new HybridTime(random.nextInt(3), random.nextInt(2), random.nextBoolean() ? ONE : TWO);
     }
 
-    /** Two circuits as {@code epoch OPEN/HELD/CLOSED time}; the second one is merged into the first. */
+    /**
+     * The columns are a description, two circuit breaker states, and the result of merging them. A state is written as
+     * {@code epoch status time}. HELD means opened by the operator.
+     */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
             open wins within an epoch               | 1 OPEN 1   | 1 CLOSED 2 | 1 OPEN 1
@@ -152,7 +155,7 @@ class SharedFactTest {
     }
 
     @Test
-    void a_concurrent_drain_survives_an_undrain() {
+    void an_undrain_does_not_cancel_a_concurrent_drain_from_another_node() {
         Drain known = new Drain(at(5, ONE), Duration.ofSeconds(30), Optional.empty());
         Drain undone = new Drain(known.began(), known.timeout(), Optional.of(known.at()));
         Drain meanwhile = new Drain(at(5, TWO), Duration.ofSeconds(9), Optional.empty());

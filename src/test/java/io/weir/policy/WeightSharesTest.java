@@ -16,7 +16,7 @@ class WeightSharesTest {
     private static final int GROUPS = 1000;
 
     @Test
-    void the_sum_of_weights_is_preserved_unless_all_targets_are_firmly_excluded() {
+    void effective_weights_keep_the_configured_sum_while_any_target_is_usable() {
         everyGroup((candidates, effective) -> {
             int whole = candidates.stream().mapToInt(Candidate::weight).sum();
             boolean anyLeft = !candidates.stream().allMatch(Candidate::isFirmlyOut);
@@ -25,7 +25,7 @@ class WeightSharesTest {
     }
 
     @Test
-    void when_all_targets_fail_only_firmly_excluded_ones_lose_their_share() {
+    void failed_targets_keep_getting_traffic_if_all_targets_have_failed() {
         everyGroup((candidates, effective) -> {
             boolean allFailed = candidates.stream().noneMatch(Candidate::isSound);
             for (int i = 0; i < candidates.size(); i++) {
@@ -52,7 +52,7 @@ class WeightSharesTest {
     }
 
     @Test
-    void an_unaffected_target_never_gets_less_than_its_configured_weight() {
+    void a_fully_available_target_never_gets_less_than_its_configured_weight() {
         everyGroup((candidates, effective) -> {
             for (int i = 0; i < candidates.size(); i++) {
                 if (candidates.get(i).cause().isEmpty()) {
@@ -66,7 +66,7 @@ class WeightSharesTest {
     private static void everyGroup(Law law) {
         Seed.times(GROUPS, random -> {
             List<Candidate> candidates = new ArrayList<>();
-            int trouble = random.nextInt(4); // from healthy groups to groups where nearly all targets have failed
+            int trouble = random.nextInt(4); // the higher this is, the more of the group's targets fail
             RandomWeights.of(random, 1 + random.nextInt(50), 1)
                     .forEach(weight -> candidates.add(candidate(weight, random, trouble)));
             law.check(candidates, Weights.effective(candidates));

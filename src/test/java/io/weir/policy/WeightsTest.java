@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class WeightsTest {
 
-    /** Each candidate has its weight and letters for its conditions, see {@link #candidate}. */
+    /** Each target is written as its weight plus letters for its state, which {@link #candidate} lists. */
     @ParameterizedTest(name = "{0}: {1} is {2}")
     @CsvSource(delimiter = '|', textBlock = """
             no conditions                          | 50 30 20          | 50 30 20
@@ -140,7 +140,7 @@ class WeightsTest {
     }
 
     @Test
-    void a_cause_that_only_lowers_the_weight_cannot_be_an_exclusion() {
+    void slow_start_is_refused_as_a_reason_to_exclude_a_target() {
         assertThatThrownBy(() -> new Exclusion(Cause.RECOVERING, ""))
                 .hasMessage("'recovering' only lowers a weight and cannot be an exclusion");
     }

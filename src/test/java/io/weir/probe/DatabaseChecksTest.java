@@ -37,9 +37,9 @@ class DatabaseChecksTest {
         checks.close();
     }
 
-    /** MySQL would count each accepted connection as a failed login. */
+    /** A TCP check must not complete the handshake, because MySQL would count the connection as a failed login. */
     @Test
-    void plain_tcp_checks_and_the_doctor_never_complete_the_handshake() throws IOException {
+    void tcp_checks_and_reachability_tests_never_complete_the_tcp_handshake() throws IOException {
         try (ServerSocket server = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"))) {
             Endpoint target = Endpoint.of("127.0.0.1", server.getLocalPort());
             assertThat(run(target, ":type :tcp")).isInstanceOf(CheckResult.Passed.class);
@@ -70,7 +70,9 @@ class DatabaseChecksTest {
         }
     }
 
-    /** The server asks for each authentication method in turn, and then ends the login with the error. */
+    /**
+     * The fake MySQL server requests each listed authentication method, and then fails the login with the given error.
+     */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             ''          | ''                         | 1045 | ''   | true
@@ -105,7 +107,8 @@ class DatabaseChecksTest {
 
     @ParameterizedTest
     @CsvSource({"-LOADING, master, :primary", "-MASTERDOWN, slave, :replica"})
-    void a_Redis_that_refuses_commands_fails_although_it_reports_its_role(String error, String role, String wanted) {
+    void a_Redis_check_fails_if_the_server_has_the_right_role_but_refuses_commands(
+            String error, String role, String wanted) {
         try (FakeServer server = FakeServer.of((connection, _) -> {
             BufferedReader lines =
                     new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.US_ASCII));
@@ -123,7 +126,7 @@ class DatabaseChecksTest {
     }
 
     @Test
-    void a_long_Redis_answer_without_a_line_end_is_quoted_before_the_timeout() {
+    void an_overlong_Redis_reply_fails_the_check_without_waiting_for_the_timeout() {
         try (FakeServer server = FakeServer.of((connection, _) -> {
             connection.getInputStream().skipNBytes("PING\r\n".length());
             send(connection, "-" + "x".repeat(60_000));

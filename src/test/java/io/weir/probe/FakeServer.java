@@ -111,7 +111,7 @@ final class FakeServer implements AutoCloseable {
         try (connection) {
             behavior.treat(connection, this);
         } catch (Exception clientGone) {
-            // the tests check only the client's side
+            // Ignore errors on the server side, because the tests assert only what the client sees.
         }
     }
 

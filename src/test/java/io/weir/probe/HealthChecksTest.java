@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Single checks against servers on the loopback interface, each of which behaves in one way. */
+/** Runs single health checks against fake servers on the loopback interface. */
 class HealthChecksTest {
 
     private static final Duration AMPLE = Duration.ofSeconds(10);

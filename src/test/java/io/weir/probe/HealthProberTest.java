@@ -175,7 +175,7 @@ class HealthProberTest {
     void the_result_of_a_check_with_outdated_settings_is_ignored() {
         world.answer(TARGET, failed(CheckError.TIMEOUT));
         world.prober.setTargets(one(check(Type.TCP, 10_000, 10_000, 1, 1)));
-        world.pass(2000); // the check is under way
+        world.pass(2000); // the first check has started and is waiting for its timeout
         world.answer(TARGET, passed());
         world.prober.setTargets(one(check(Type.HTTP, 1000, 500, 1, 1)));
         world.pass(20_000);
@@ -198,7 +198,7 @@ class HealthProberTest {
     void a_target_that_is_removed_and_added_again_starts_fresh() {
         world.answer(TARGET, failed(CheckError.TIMEOUT));
         world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)));
-        world.pass(1001); // a check is under way
+        world.pass(1001); // a check has started and is waiting for its timeout
         world.prober.setTargets(Map.of());
         world.answer(TARGET, passed());
         world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)));
@@ -238,7 +238,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_reset_target_is_reported_again_after_its_next_check() {
+    void a_requested_recheck_reports_the_status_even_if_it_is_unchanged() {
         world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 2)));
         world.pass(30_000);
         assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY);
@@ -265,7 +265,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_new_target_is_checked_at_once_but_keeps_an_inherited_status_until_the_threshold() {
+    void a_target_that_starts_as_healthy_stays_healthy_until_the_failure_threshold() {
         world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
         world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 3)), Set.of(), _ -> Status.HEALTHY);
 

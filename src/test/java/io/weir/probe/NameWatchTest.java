@@ -128,7 +128,7 @@ class NameWatchTest {
     }
 
     @Test
-    void a_family_keeps_its_addresses_after_a_timeout_but_not_after_an_empty_answer() {
+    void ipv6_addresses_are_kept_after_a_dns_timeout_but_not_after_an_empty_answer() {
         NameWatch watch = watching("web", found("10.0.0.1"), found("2001:db8::1"));
         assertThat(again(watch, "web", found("10.0.0.2"), TIMEOUT)).isEqualTo("resolved web [10.0.0.2, 2001:db8::1]");
         assertThat(again(watch, "web", found("10.0.0.2"), NO_V6)).isEqualTo("resolved web [10.0.0.2]");
@@ -166,7 +166,7 @@ class NameWatchTest {
     }
 
     @Test
-    void a_forced_lookup_joins_the_running_lookup_of_the_same_name() {
+    void a_manual_lookup_reuses_a_running_lookup_of_the_same_name() {
         world.holding = true;
         NameWatch watch = world.watch(Optional.empty());
         watch.setNames(Map.of("web", REFRESH));
@@ -193,7 +193,7 @@ class NameWatchTest {
     }
 
     @Test
-    void an_answer_that_exceeds_the_memory_limit_fails_until_another_name_is_removed() {
+    void a_dns_answer_is_refused_while_its_addresses_would_exceed_the_memory_limit() {
         NameWatch watch = watching("web", found("10.0.0.1"), NO_V6);
         world.answers.put("db", new Answer(found("10.0.1.1", "10.0.1.2"), NO_V6));
         watch.setRoom(new AddressRoom(2_000, Map.of("web", 1_000L, "db", 1_000L)));

@@ -10,7 +10,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Addresses are written as their last byte, and {@code -} is an empty answer. An answer that starts with 0 is complete.
+ * Tests which addresses of a host name are used after a series of DNS answers. Each address is written as its last
+ * byte, and {@code -} is an empty answer. An answer that starts with address 0 is treated as the name's complete
+ * address list, and any other answer as a possibly partial list.
  */
 class NamedAddressesTest {
 

@@ -87,7 +87,7 @@ class ProcessReaperTest {
         Await.until("the children have ended", () -> processes.stream().noneMatch(ProcessReaperTest::isRunning));
     }
 
-    /** A zombie counts as alive, but has no command. */
+    /** Tests for a command instead of using isAlive(), because isAlive() is also true for a zombie process. */
     private static boolean isRunning(ProcessHandle process) {
         return process.info().command().isPresent();
     }

@@ -97,7 +97,7 @@ class ProxyHeaderTest {
     }
 
     @Test
-    void a_check_of_another_port_sends_no_header_and_the_header_version_affects_equality() {
+    void a_check_of_a_different_port_sends_no_proxy_protocol_header() {
         Endpoint target = Endpoint.of("10.0.0.1", 8080);
         HealthCheck usual = HealthCheck.DEFAULT;
         HealthCheck elsewhere = new HealthCheck(

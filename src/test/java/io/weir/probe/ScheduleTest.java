@@ -21,7 +21,7 @@ class ScheduleTest {
 
     private record Turn(String key, long at) {}
 
-    /** Moves the clock in steps of a millisecond. Tasks that are due end at once. */
+    /** Advances the clock in steps of one millisecond, and returns the tasks that ran. Each task finishes instantly. */
     private List<Turn> pass(long from, long to) {
         List<Turn> turns = new ArrayList<>();
         for (long at = from; at < to; at++) {

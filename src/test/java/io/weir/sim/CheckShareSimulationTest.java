@@ -13,16 +13,16 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests divided health checks. If only two nodes check a target, its failure must be found as fast as if all did, even
- * while nodes die and join.
+ * Simulates a cluster in which only two nodes run each target's health checks. A target failure must be detected as
+ * quickly as if all nodes ran the checks, even while nodes die and join.
  */
 class CheckShareSimulationTest {
 
     private static final int CHECKERS = 2;
 
     /**
-     * The time to detect a failure: up to a second until the next check, a second failed check, and notifying the
-     * peers.
+     * The time allowed for all nodes to learn of a target failure. It covers two failed checks at one-second intervals,
+     * plus the time to notify the peers.
      */
     private static final int DETECTED_MS = 3_500;
 
@@ -36,7 +36,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void each_target_has_two_checkers_and_its_failure_reaches_all_nodes_in_time() {
+    void all_nodes_learn_of_a_target_failure_although_only_two_nodes_check_the_target() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 3 + random.nextInt(3));
             ProxyTarget target = cluster.anyTarget();
@@ -52,7 +52,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void one_checker_detects_a_failure_right_after_the_other_died() {
+    void a_target_failure_is_detected_in_time_if_one_of_the_two_checking_nodes_dies() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.anyTarget();
@@ -79,7 +79,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_failed_target_stays_out_while_its_checkers_change_and_returns_when_healthy() {
+    void a_failed_target_stays_out_of_service_while_its_checking_nodes_restart() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.anyTarget();
@@ -108,7 +108,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_healthy_target_stays_in_while_its_checkers_change() {
+    void a_healthy_target_stays_in_service_while_its_checking_nodes_restart() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             List<ProxyTarget> targets = FactPlan.TARGETS;
@@ -128,7 +128,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void an_operators_broadcast_survives_other_nodes_checks_and_the_death_of_its_sender() {
+    void a_manually_broadcast_failure_stays_in_effect_after_the_sending_node_dies() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.anyTarget();

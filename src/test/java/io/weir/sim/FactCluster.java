@@ -18,16 +18,16 @@ import java.util.OptionalInt;
 import java.util.Random;
 
 /**
- * A simulated cluster that shares facts, with assertions that all nodes agree with each other and with the real state
- * of the targets.
+ * A simulated cluster whose nodes share facts: the health, drain and circuit breaker state of targets. It can assert
+ * that all nodes agree with each other and with the real state of the targets.
  */
 final class FactCluster {
 
     private static final int TICK_MS = 150;
 
     /**
-     * The time until all nodes agree: two digest exchanges, plus time to connect, declare deaths and retry open
-     * circuits.
+     * The time allowed for all nodes to converge. It covers two periodic state exchanges, plus the time to reconnect,
+     * to detect dead nodes and to retry open circuit breakers.
      */
     private static final long UNTIL_AGREED_MS = 2 * FactNode.PUSH_PULL.toMillis() + 14_000;
 
@@ -103,7 +103,7 @@ final class FactCluster {
         }
     }
 
-    /** Kills a node. Other nodes claim its connections. */
+    /** Kills a node, and leaves its connections for the other nodes to take over. */
     void die(NodeId id) {
         plan.orphan(id, node(id).connections());
         world.kill(id);
@@ -114,7 +114,7 @@ final class FactCluster {
         world.process(id).ifPresent(node -> ((FactNode) node).command(command));
     }
 
-    /** Ends all faults and waits until all nodes must agree. */
+    /** Stops injecting faults, and runs until all nodes agree or the time allowed for that has passed. */
     void quiet() {
         plan.reset();
         world.quiet(3_000);
@@ -130,7 +130,7 @@ final class FactCluster {
                         node.exchange().isReady() && node.exchange().facts().equals(facts));
     }
 
-    /** Makes a target fail for the first {@code witnesses} nodes, and returns the first node. */
+    /** Makes a target unreachable from only the first {@code witnesses} nodes, and returns the id of the first node. */
     NodeId seenToFail(ProxyTarget target, int witnesses) {
         world.run(5_000);
         List<NodeId> all = List.copyOf(world.all());
@@ -145,7 +145,7 @@ final class FactCluster {
         command(node, new Event.StartDrain(Optional.empty(), target.endpoint(), Optional.of(Duration.ofMinutes(5))));
     }
 
-    /** Runs for a number of tenths of a second, and checks that no node reports the drain as finished too early. */
+    /** Runs for {@code tenths} × 100 ms, and asserts that no node reports the target's drain as complete too early. */
     void watchDrain(ProxyTarget target, int tenths) {
         for (int i = 0; i < tenths; i++) {
             world.run(100);

@@ -34,8 +34,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * A simulated node with the real fact exchange and the real decisions of the engine. Health checks run each second, and
- * connections open and close. After each step it checks that the engine and the facts agree.
+ * A simulated node that runs the real code for sharing target state (facts) and for selecting targets. Health checks
+ * and connections are simulated. After each step, the node asserts that its engine matches the shared state.
  */
 final class FactNode implements Process {
 
@@ -43,7 +43,7 @@ final class FactNode implements Process {
     private static final long CHECK_EVERY_MS = 1_000;
     private static final long COUNT_EVERY_MS = 500;
 
-    /** The longest time until the connections of a dead peer are claimed. */
+    /** The maximum time until a surviving node takes over the connections of a dead peer. */
     private static final int CLAIM_WITHIN_MS = 6_000;
 
     private final Host host;
@@ -221,7 +221,8 @@ final class FactNode implements Process {
     }
 
     /**
-     * Schedules a check for each newly reported failure. Until it runs, the peer's report counts, as with a real check.
+     * Schedules a local check of each target that a peer has newly reported as failed. As on a real node, the peer's
+     * report applies until that check has run.
      */
     private void checkReported() {
         Map<ProxyTarget, SharedFact.Health> failures = engine.checks().awaitingCheck();
@@ -309,9 +310,7 @@ final class FactNode implements Process {
         });
     }
 
-    /**
-     * Whether the cluster's fact is a failure. Nodes of earlier versions, and nodes without checks, follow that fact.
-     */
+    /** Whether the target is unhealthy in the state shared by the cluster, regardless of this node's own checks. */
     boolean knowsFailure(ProxyTarget target) {
         return fact(target, Kind.HEALTH)
                 .filter(fact -> !((SharedFact.Health) fact).healthy())
@@ -324,7 +323,7 @@ final class FactNode implements Process {
                 .orElse(false);
     }
 
-    /** The fact about a target, if this node uses it. */
+    /** Returns the cluster's shared state of this kind for a target, or empty if this node does not share that kind. */
     private Optional<SharedFact> fact(ProxyTarget target, Kind kind) {
         return exchange.fact(new FactKey(target, kind)).filter(_ -> shares(kind));
     }

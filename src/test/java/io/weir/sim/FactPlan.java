@@ -57,7 +57,7 @@ final class FactPlan {
 
     private record Path(NodeId node, ProxyTarget target) {}
 
-    /** @param checkers how many nodes check each target; empty if all do */
+    /** @param checkers the number of nodes that run each target's health checks, or empty if all nodes run them */
     FactPlan(World world, OptionalInt checkers) {
         this.world = world;
         this.checkers = checkers;
@@ -92,7 +92,7 @@ final class FactPlan {
         return new Desired(List.of(proxy), CheckedSettings.of(CHECK));
     }
 
-    /** Registers a node's new process, and returns the previous one, whose stored state it restores. */
+    /** Registers a node's new process. Returns the previous process, so that the new one can restore its state. */
     Optional<FactNode> succeed(NodeId node, FactNode process) {
         return Optional.ofNullable(processes.put(node, process));
     }
@@ -124,7 +124,7 @@ final class FactPlan {
         }
     }
 
-    /** Sets whether the node's configuration includes the last target. */
+    /** Configures a node with all test targets if {@code all} is true, and otherwise without the last target. */
     void configure(NodeId node, boolean all) {
         behind.put(node, all ? ALL : WITHOUT_THE_LAST);
     }
@@ -137,7 +137,7 @@ final class FactPlan {
         return desired(node) == ALL ? new TreeSet<>(TARGETS) : new TreeSet<>(TARGETS.subList(0, 2));
     }
 
-    /** Records the connections of a node that has died. */
+    /** Records the connection counts of a dead node, until another node takes its connections over. */
     void orphan(NodeId dead, Map<ProxyTarget, Long> connections) {
         orphans.put(dead, connections);
     }
@@ -147,7 +147,7 @@ final class FactPlan {
         return Optional.ofNullable(orphans.remove(dead)).orElse(Map.of());
     }
 
-    /** The number of connections of dead nodes that are still unclaimed. */
+    /** Returns the number of connections to a target that belonged to dead nodes and have not been taken over yet. */
     long orphans(ProxyTarget target) {
         return orphans.values().stream()
                 .mapToLong(connections -> connections.getOrDefault(target, 0L))

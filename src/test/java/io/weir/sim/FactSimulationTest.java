@@ -18,7 +18,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests shared facts with random faults in a simulated cluster. */
+/**
+ * Tests the sharing of target state (health, drains and circuit breakers) in a simulated cluster with random faults.
+ */
 class FactSimulationTest {
 
     @Test
@@ -144,7 +146,7 @@ class FactSimulationTest {
             cluster.plan().flip(witness, target);
             cluster.world().run(5_000);
 
-            for (int i = 0; i < 50; i++) { // long enough for its circuit to open again and again
+            for (int i = 0; i < 50; i++) { // ten seconds, in which the failing node's circuit opens repeatedly
                 cluster.world().run(200);
                 assertThat(cluster.nodes())
                         .allMatch(node -> node.engine().serves(target) == (node != cluster.node(witness)));
@@ -163,7 +165,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void nodes_disagree_only_if_a_target_recovers_for_some_of_them() {
+    void a_health_disagreement_is_reported_only_if_a_target_is_reachable_from_just_some_nodes() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 2);
             cluster.world().run(5_000);
@@ -184,7 +186,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void drains_and_overrides_survive_a_cluster_restart_and_undone_ones_do_not_return() {
+    void a_cluster_restart_restores_only_the_drains_and_overrides_that_are_still_active() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().faults(new Faults(0.3, 0.2, 100, 100));
@@ -240,7 +242,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_reported_failure_stays_while_another_node_sees_it_too() {
+    void a_target_failure_stays_reported_while_any_node_still_observes_it() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             NodeId witness = cluster.seenToFail(FactPlan.TARGETS.getLast(), 2);

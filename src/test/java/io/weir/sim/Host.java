@@ -11,7 +11,7 @@ public interface Host {
 
     NodeId id();
 
-    /** A number that differs at each start. */
+    /** Returns a number that identifies this start of the node's process. */
     long boot();
 
     /** Milliseconds of a monotonic clock that starts at boot, so each node has its own. */

@@ -18,15 +18,15 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that exchange persistence entries through deaths, restarts and partitions. */
+/** Tests the replication of session persistence entries while nodes die, restart and are partitioned. */
 class PersistenceSimulationTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final int CLIENTS = 5;
 
     /**
-     * Frames carry ages, so an entry appears younger by its transit time. The events of one client are further apart
-     * than that.
+     * The minimum time between two events of one client. It must exceed the network delay: frames carry an entry's age
+     * and not a timestamp, so a delayed entry looks newer than it is.
      */
     private static final int APART_MS = 4_000;
 

@@ -16,18 +16,18 @@ public interface Process {
     default void tick() {}
 
     /**
-     * New, empty links to a live peer are up. If there were links before, {@link #down} or {@link #dead} is called
-     * first.
+     * Called when the links to a peer have been established. Any earlier links were first reported as closed by {@link
+     * #down} or {@link #dead}.
      */
     default void up(NodeId peer) {}
 
-    /** The links are broken, and frames in transit are lost. The peer may still be alive. */
+    /** Called when the links to a peer break. Frames in transit are lost, but the peer may still be alive. */
     default void down(NodeId peer) {}
 
-    /** The peer shut down cleanly, and its links are closed. */
+    /** Called when a peer has shut down cleanly and closed its links. */
     default void left(NodeId peer) {}
 
-    /** The peer is declared dead, rightly or not; its links are broken. */
+    /** Called when the failure detector declares a peer dead, which may be a false positive. Its links are closed. */
     default void dead(NodeId peer, Set<NodeId> survivors) {}
 
     default void gossiped(byte[] frame) {}

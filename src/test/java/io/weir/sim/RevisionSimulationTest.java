@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that agree on revisions despite kills between any two steps, splits, full disks and clock jumps. */
+/** Tests that nodes agree on the configuration's revisions despite crashes, partitions, full disks and clock jumps. */
 class RevisionSimulationTest {
 
     private static final Revision FIRST =
@@ -312,7 +312,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void after_a_split_the_longer_side_wins_and_the_losing_revision_is_reported() {
+    void the_side_with_more_revisions_wins_when_a_partition_heals() {
         Run run = new Run(2, 2);
         run.world.partition(Set.of(new NodeId("n0")));
         run.world.run(4_000);
@@ -329,7 +329,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void a_joining_node_does_not_report_confirmed_revisions_or_resolved_splits() {
+    void a_joining_node_raises_no_alerts_for_revision_conflicts_that_are_already_resolved() {
         Run run = new Run(4, 2);
         run.world.partition(Set.of(new NodeId("n0")));
         run.world.run(4_000);

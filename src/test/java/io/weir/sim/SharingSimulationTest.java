@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Tests nodes that start or stop sharing facts while they run. */
+/** Tests nodes that enable or disable the sharing of target state while they run. */
 class SharingSimulationTest {
 
     private static final ProxyTarget TARGET = FactPlan.TARGETS.getFirst();
@@ -88,7 +88,7 @@ class SharingSimulationTest {
         });
     }
 
-    /** For each node, whether the circuit is open. */
+    /** Returns, for each node, whether its circuit breaker for the test target is open. */
     private static List<Boolean> circuits(FactCluster cluster) {
         return cluster.nodes().stream()
                 .map(node -> node.engine().circuit(TARGET) instanceof Circuit.Open)
@@ -96,7 +96,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_failure_seen_by_one_node_is_withdrawn_while_that_node_does_not_share_health() {
+    void a_node_withdraws_its_failure_reports_when_it_disables_health_sharing() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             NodeId witness = cluster.seenToFail(TARGET, 1);
@@ -115,7 +115,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void pausing_health_sharing_keeps_only_local_overrides_and_resuming_sends_them() {
+    void health_overrides_are_exchanged_only_while_health_sharing_is_enabled() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             ProxyTarget other = FactPlan.TARGETS.get(1);
@@ -141,7 +141,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void all_nodes_agree_after_random_sharing_changes_once_everything_is_shared() {
+    void all_nodes_converge_after_state_sharing_is_randomly_disabled_and_enabled_again() {
         Seed.timesInParallel(500, random -> {
             FactCluster cluster = new FactCluster(random, 2 + random.nextInt(3));
             cluster.world().faults(random.nextBoolean() ? Faults.BAD : Faults.NONE);

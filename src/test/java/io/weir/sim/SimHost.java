@@ -24,10 +24,10 @@ final class SimHost implements Host {
     private long boots;
     private long clockOffset;
 
-    /** This node's end of the links to one peer. */
+    /** The state of this node's connection to one peer. */
     private static final class Link {
         private final long session;
-        /** Whether the link is broken and loses frames, without the process knowing it yet. */
+        /** Whether the link has failed and drops all frames. The process finds out only later. */
         private boolean broken;
 
         private final Map<Lane, Long> lastArrival = new EnumMap<>(Lane.class);
@@ -87,7 +87,7 @@ final class SimHost implements Host {
         });
     }
 
-    /** Adds a link. If an old link broke unnoticed, the process is first notified of that. */
+    /** Connects this node to a peer. If an old link to that peer still exists, it is first reported as down. */
     void link(NodeId peer, long session) {
         boolean wasThere = links.containsKey(peer);
         links.put(peer, new Link(session));
@@ -101,7 +101,7 @@ final class SimHost implements Host {
         });
     }
 
-    /** Makes the peer unreachable. This node declares it dead later, and may see the link go down before that. */
+    /** Cuts the link to a peer. At random, the link is soon reported as down. Later, the peer is declared dead. */
     void lose(NodeId peer) {
         Link link = links.get(peer);
         if (link == null || link.broken) {
@@ -126,7 +126,7 @@ final class SimHost implements Host {
         });
     }
 
-    /** Delivers the peer's leave message, if the links work. */
+    /** Notifies this node that a peer has shut down cleanly, unless the link to that peer is broken. */
     void peerLeaves(NodeId peer) {
         Link link = links.get(peer);
         if (link == null || link.broken) {

@@ -26,7 +26,7 @@ public final class World {
     /** The wall clock's start time, in 2026, so that a clock that jumps back is still after 1970. */
     private static final long EPOCH = 1_770_000_000_000L;
 
-    /** The shortest and the longest time until a missing peer is declared dead. */
+    /** An unreachable peer is declared dead after a random time between DEATH_AFTER_MS and DEATH_UNTIL_MS. */
     private static final int DEATH_AFTER_MS = 800;
 
     private static final int DEATH_UNTIL_MS = 3_000;
@@ -51,7 +51,7 @@ public final class World {
 
     private record Invariant(String sentence, Supplier<Optional<String>> violation) {}
 
-    /** @param random made from the seed */
+    /** @param random the source of all random choices, so that its seed reproduces the simulation */
     public World(Random random, int tickMs) {
         this.random = random;
         this.tickMs = tickMs;
@@ -155,7 +155,7 @@ public final class World {
         }
     }
 
-    /** Ends all partitions. */
+    /** Repairs all network partitions, and reconnects the nodes that were separated. */
     public void heal() {
         note(() -> "heal");
         Set<Pair> healed = new HashSet<>(cut);
@@ -186,7 +186,7 @@ public final class World {
         time = end;
     }
 
-    /** Starts all dead nodes, ends partitions and losses, and runs for this time. */
+    /** Ends all network faults and restarts all dead nodes. Then runs the simulation for the given time. */
     public void quiet(long milliseconds) {
         note(() -> "quiet");
         faults = Faults.NONE;
@@ -250,7 +250,7 @@ public final class World {
         return EPOCH;
     }
 
-    /** Sends a frame to each reachable node, with its own delays and losses. */
+    /** Gossips a frame to all reachable nodes. Each copy is independently delayed, duplicated or lost. */
     void spread(NodeId from, byte[] frame) {
         for (SimHost to : others(from).toList()) {
             int copies = random.nextDouble() < faults.duplication() ? 2 : 1;
@@ -262,7 +262,7 @@ public final class World {
         }
     }
 
-    /** A pair of nodes in any order. */
+    /** An unordered pair of nodes. The constructor sorts the two ids, so that (a, b) equals (b, a). */
     private record Pair(NodeId low, NodeId high) implements Comparable<Pair> {
         Pair {
             if (low.compareTo(high) > 0) {

@@ -6,12 +6,12 @@ import io.weir.stats.FlowEvent.Opened;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Latencies from a few given connections. */
+/** Builds latency statistics for tests. */
 public final class CannedLatencies {
 
     private CannedLatencies() {}
 
-    /** Latencies of a target with these handshake times. */
+    /** Returns statistics in which the target has one connection for each given TCP handshake time. */
     public static Latencies of(Endpoint target, Duration... handshakes) {
         Latencies latencies = new Latencies();
         Connection any = Events.connection(1);

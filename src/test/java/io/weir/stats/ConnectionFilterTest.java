@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ConnectionFilterTest {
 
-    /** The connection goes to port 10007. */
+    /** In every case, the client connects to port 10007 of the VIP. */
     @ParameterizedTest
     @CsvSource({
         "10.0.0.1:any, 10.0.0.1:any, true",

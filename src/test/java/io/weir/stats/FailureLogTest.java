@@ -30,7 +30,7 @@ class FailureLogTest {
     }
 
     @Test
-    void omitted_failures_are_logged_once() {
+    void each_omitted_failure_is_counted_in_only_one_summary_line() {
         try (Subscription<FailureLog.Entry> lines = log.subscribe(10)) {
             source.omitted = 7;
             log.logOmitted();

@@ -67,7 +67,7 @@ class RotatingFileTest {
         Path path = directory.resolve("access.log");
         try (RotatingFile file = new RotatingFile(path, 1000, 3)) {
             file.append("one\n".getBytes(US_ASCII));
-            Files.writeString(path, ""); // as logrotate with copytruncate
+            Files.writeString(path, ""); // simulates logrotate's copytruncate
             file.append("two\n".getBytes(US_ASCII));
         }
         assertThat(path).hasContent("two\n");

@@ -10,11 +10,10 @@ import io.weir.linux.bpf.BpfProgram;
 public sealed interface FrameSource extends AutoCloseable permits LiveFrames, RelayedFrames {
 
     /**
-     * Opens a source of live frames or, if the kernel refuses them, of frames from a socket. Open, use and close it in the
-     * namespace of the interface to which the program redirects.
+     * Opens a source that uses BPF_F_TEST_XDP_LIVE_FRAMES, or an AF_XDP socket if the kernel refuses that flag. Open,
+     * use and close the source in the network namespace of the program's output interface.
      *
-     * @param program runs once now as a test
-     * @param frameBytes the size of each frame
+     * @param program the XDP program. This method runs it once, to find out whether the kernel accepts the flag
      */
     static FrameSource of(BpfProgram program, int frameBytes) {
         LiveFrames live = new LiveFrames(program, frameBytes);

@@ -9,8 +9,8 @@ import io.weir.linux.net.NetworkInterfaces;
 import io.weir.testing.Run;
 
 /**
- * Sends empty frames from an AF_XDP socket through a veth pair. The program runs at its other end, where the kernel copies each
- * frame to an XDP frame. These behave like live frames, but arrive one at a time and not in batches.
+ * The fallback for kernels that refuse BPF_F_TEST_XDP_LIVE_FRAMES. An AF_XDP socket sends blank frames into a veth
+ * pair, and the XDP program runs at the other end. The program gets the frames one at a time instead of in batches.
  */
 final class RelayedFrames implements FrameSource {
 
@@ -27,12 +27,12 @@ final class RelayedFrames implements FrameSource {
         this.refusal = refusal;
     }
 
-    /** @param refusal why the kernel refused live frames */
+    /** @param refusal the error with which the kernel refused BPF_F_TEST_XDP_LIVE_FRAMES */
     static RelayedFrames open(BpfProgram program, int frameBytes, KernelException refusal) {
         Run.command("ip", "link", "add", NEAR, "type", "veth", "peer", "name", FAR);
         BpfLink link = null;
         try {
-            // Without addresses, no other program sends to the pair.
+            // Disable IPv6 link-local addresses, so that the kernel sends no packets of its own over the veth pair.
             Run.shell("for end in " + NEAR + " " + FAR + "; do ip link set $end addrgenmode none up; done");
             link = BpfLink.xdp(program, index(FAR), Xdp.Mode.NATIVE);
             return new RelayedFrames(link, new XdpSocket(index(NEAR), frameBytes), refusal.errorName());

@@ -65,7 +65,7 @@ class RelayedFramesTest {
             """;
 
     @Test
-    void each_frame_is_written_once_and_arrives() throws Exception {
+    void the_af_xdp_fallback_delivers_each_frame_exactly_once() throws Exception {
         try (Namespaces lab = new Namespaces("frames")) {
             lab.make("from");
             lab.make("to");

@@ -19,7 +19,7 @@ public record Exposition(List<Sample> samples, Map<String, String> types, Map<St
 
     public record Sample(String name, Map<String, String> labels, double value) {}
 
-    /** Also checks that HELP and TYPE occur once, before the samples. */
+    /** Parses a metrics page, and asserts that each HELP and TYPE line occurs once, before the metric's samples. */
     public static Exposition parse(String text) {
         List<Sample> samples = new ArrayList<>();
         Map<String, String> types = new HashMap<>();

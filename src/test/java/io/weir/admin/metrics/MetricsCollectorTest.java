@@ -72,7 +72,7 @@ class MetricsCollectorTest {
         assertThat(steady(written.toString())).isEqualTo(text);
     }
 
-    /** Parses a page with the heap metrics zeroed, because they change between readings. */
+    /** Parses a metrics page and sets the JVM heap metrics to zero, because they change between scrapes. */
     private static Exposition steady(String page) {
         return Exposition.parse(page.replaceAll("(?m)^(lb_heap_\\w+) .*", "$1 0"));
     }

@@ -256,7 +256,7 @@ class MetricsTest {
     }
 
     @Test
-    void forced_health_overrides_checks_and_unknown_health_counts_as_healthy() {
+    void the_health_metric_prefers_a_manual_override_to_the_check_result() {
         assertThat(value(read(), "lb_backend_health", of("web", ONE))).isZero();
         assertThat(value(read(), "lb_backend_health", of("web", TWO))).isEqualTo(1);
 

@@ -33,7 +33,7 @@ final class Contract {
         return operation.at("/requestBody/content/application~1json/schema");
     }
 
-    /** The schema of an answer with this status: the operation's own, or that of errors. */
+    /** Returns the operation's response schema for an HTTP status, or the common error schema if it has none. */
     JsonNode answerOf(JsonNode operation, int status) {
         JsonNode response = operation.path("responses").path(String.valueOf(status));
         return (response.isMissingNode() ? document.at("/components/responses/Error") : response)

@@ -253,7 +253,7 @@ class ContractTest {
             contract.assertFits(
                     contract.answerOf(operation, response.statusCode()), Rig.json(response), call.toString());
         }
-        assertThat(unused).containsExactly("GET /api/v1/events"); // an endless stream, covered by EventsTest
+        assertThat(unused).containsExactly("GET /api/v1/events"); // EventsTest covers this endless stream
     }
 
     /** Checks the document against the route table, so that an undocumented route is found. */
@@ -272,12 +272,12 @@ class ContractTest {
                 page.substring(page.indexOf("\n| path, after `/api/v1` |"), page.indexOf("\n`GET /health` answers"));
         List<String> documented = new ArrayList<>();
         for (String row : table.strip().lines().skip(2).toList()) {
+            // In the manual, "…/x" means the previous path with x as its last segment.
             Pattern.compile("`(?:…)?(/[^`]*)`")
                     .matcher(row.split("\\|")[1])
                     .results()
                     .forEach(path -> documented.add(
-                            path.group().contains("…") // the manual abbreviates a path that differs from the previous
-                                    // one only in its last segment
+                            path.group().contains("…")
                                     ? documented.getLast().replaceFirst("/[^/]*$", path.group(1))
                                     : path.group(1)));
         }

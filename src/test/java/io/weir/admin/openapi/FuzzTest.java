@@ -139,8 +139,8 @@ class FuzzTest {
         if (status >= 400 || route.isPresent()) {
             JsonNode operation = route.map(
                             found -> contract.operation(found.method().name(), found.path()))
-                    .orElseGet(() ->
-                            contract.operation("GET", "/api/v1/status")); // any operation has the common error schema
+                    .orElseGet(
+                            () -> contract.operation("GET", "/api/v1/status")); // all operations share one error schema
             contract.assertFits(contract.answerOf(operation, status), Rig.json(response), what);
         }
     }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The API over HTTP, without a key. */
+/** Tests the admin API over HTTP, with no API key configured. */
 class AdminApiTest {
 
     private static final String API_PROXY = """

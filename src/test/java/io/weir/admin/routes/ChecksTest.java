@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks of any address, and the latencies of targets, over HTTP. */
+/** Tests the admin API endpoints for on-demand health checks and for target latencies. */
 class ChecksTest {
 
     private final Rig rig = new Rig();
@@ -99,7 +99,7 @@ class ChecksTest {
     }
 
     @Test
-    void a_check_with_a_proxy_defaults_to_the_targets_configured_check() {
+    void an_on_demand_check_uses_the_configured_health_check_if_a_proxy_is_named() {
         String target = "127.0.0.1:" + server.getAddress().getPort();
         String check = "{\"type\": \"http\", \"path\": \"/by-host\", \"host\": \"app.example\"}";
         String proxy = "{\"name\": \"own\", \"listen\": {\"interfaces\": [\"eth0\"], \"port\": 81}, \"default-target\":"

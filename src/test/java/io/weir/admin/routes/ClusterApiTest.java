@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The API's answers about the cluster. */
+/** Tests the cluster endpoints of the admin API. */
 class ClusterApiTest {
 
     private final Rig rig = new Rig();
@@ -100,7 +100,7 @@ class ClusterApiTest {
 
     @ParameterizedTest
     @MethodSource("facts")
-    void a_posted_fact_is_broadcast_to_all_nodes(String body, Decision decision) {
+    void a_posted_target_state_is_broadcast_to_all_nodes(String body, Decision decision) {
         String target = "\"proxy\": \"web\", \"target\": \"10.0.0.1:8080\", ";
         HttpResponse<String> answer = rig.post("/api/v1/cluster/broadcast", "{" + target + body + "}");
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
@@ -124,7 +124,7 @@ class ClusterApiTest {
     }
 
     @Test
-    void an_invalid_fact_is_not_broadcast() {
+    void an_invalid_target_state_is_not_broadcast() {
         String target = "{\"proxy\": \"web\", \"target\": \"10.0.0.1:8080\", ";
         assertThat(rig.post("/api/v1/cluster/broadcast", target + "\"fact\": \"odd\"}")
                         .statusCode())

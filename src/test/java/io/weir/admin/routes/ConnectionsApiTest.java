@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The connection routes, with ten connections: five to each of two targets. */
+/** Tests the connection endpoints of the admin API. Each test starts with five connections to each of two targets. */
 class ConnectionsApiTest {
 
     private final Rig rig = new Rig();

@@ -19,7 +19,7 @@ import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The data path's counters over HTTP. */
+/** Tests how the admin API reports the counters of the data path. */
 class CountsTest {
 
     private final Rig rig = new Rig();
@@ -30,10 +30,10 @@ class CountsTest {
     }
 
     @Test
-    void a_row_has_only_the_connections_and_traffic_of_its_own_proxy() {
+    void the_traffic_of_a_shared_target_is_reported_separately_per_proxy() {
         Snapshot snapshot = rig.operations.status();
         int index = indexOf(snapshot, "10.0.0.2:8080");
-        rig.counted.put(index, 83, 5000); // includes the traffic of other proxies
+        rig.counted.put(index, 83, 5000); // the target's totals over all proxies
         rig.counted.put(snapshot.proxies().getFirst().number(), index, 3, 200);
         rig.counted.put(indexOf(snapshot, "10.0.0.1:8080"), 1, 10);
         rig.counted.connect(snapshot.proxies().getFirst().number(), index, 7, 3);
@@ -59,7 +59,7 @@ class CountsTest {
     }
 
     @Test
-    void the_status_lists_only_verdicts_with_a_nonzero_count() {
+    void the_status_omits_packet_counters_that_are_zero() {
         JsonNode verdicts = Rig.json(rig.get("/api/v1/status")).path("verdicts");
 
         assertThat(verdicts).hasSize(1);

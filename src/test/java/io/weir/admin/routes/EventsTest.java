@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Reads the event stream over a raw socket, as a browser would. */
-@Timeout(180) // only a guard against hangs
+@Timeout(180) // generous, because it only has to catch a hung test
 class EventsTest {
 
     private final Rig rig = new Rig();
@@ -123,17 +123,17 @@ class EventsTest {
             force(false);
             reader.until("event: weights"); // the keys are unchanged, so the stream continues
             rig.admin.prepare(Rig.settings(Optional.of("correct-horse"))).run();
-            reader.until("0"); // the last chunk
+            reader.until("0"); // a zero-length chunk ends the HTTP response
         }
         assertThat(rig.get("/api/v1/events").statusCode()).isEqualTo(401);
     }
 
     @Test
-    void recent_events_are_listed_newest_first_without_weights() throws IOException {
+    void recent_events_are_listed_newest_first_and_omit_weight_changes() throws IOException {
         try (Reader reader = new Reader("?kinds=weights")) {
             force(false);
             force(true);
-            reader.event(); // weight events are sent after the events that cause them
+            reader.event(); // a weight event follows its cause, so both health events have been stored
             reader.event();
         }
         JsonNode recent = Rig.json(rig.get("/api/v1/events/recent"));
@@ -142,7 +142,7 @@ class EventsTest {
     }
 
     @Test
-    void vip_and_cluster_events_are_streamed_and_remembered() throws IOException {
+    void vip_and_cluster_events_appear_in_the_stream_and_in_the_recent_events() throws IOException {
         try (Reader reader = new Reader("?kinds=vip,cluster")) {
             rig.engine.announce(new Notice.VipNotice("clients", new VipRole.Master(0), "backup before"));
             rig.engine.announce(new Notice.MemberNotice(new NodeId("lb-2"), MemberChange.SUSPECT, ""));
@@ -253,7 +253,7 @@ class EventsTest {
     }
 
     @Test
-    void the_server_stops_while_a_reader_is_connected() throws IOException {
+    void a_connected_event_stream_client_does_not_block_shutdown() throws IOException {
         try (Reader reader = new Reader("")) {
             rig.admin.close();
             assertThat(reader.lines.readLine()).isIn(null, "", "0");
@@ -261,7 +261,7 @@ class EventsTest {
     }
 
     @Test
-    void bulk_route_events_arrive_before_the_weight_event_and_do_not_evict_other_events() throws IOException {
+    void hundreds_of_route_events_do_not_evict_other_recent_events() throws IOException {
         force(false);
         Await.until(
                 "it is remembered",

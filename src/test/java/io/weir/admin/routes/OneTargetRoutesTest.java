@@ -25,7 +25,7 @@ class OneTargetRoutesTest {
     }
 
     @Test
-    void single_targets_are_added_changed_and_removed_with_the_caller_as_author() {
+    void a_single_target_can_be_added_changed_and_removed() {
         rig.post(TARGETS + "10.0.0.7:80?weight=3", "");
         assertThat(targets()).hasSize(3).endsWith("10.0.0.7:80=3");
         rig.put(TARGETS + "10.0.0.1:8080?weight=0", "");
@@ -36,7 +36,7 @@ class OneTargetRoutesTest {
     }
 
     @Test
-    void a_duplicate_an_unknown_or_a_malformed_target_changes_nothing() {
+    void requests_for_duplicate_unknown_or_malformed_targets_are_refused() {
         assertThat(rig.post(TARGETS + "10.0.0.1:8080?weight=1", "").statusCode())
                 .isEqualTo(409);
         assertThat(rig.delete(TARGETS + "10.0.0.9:80").statusCode()).isEqualTo(404);

@@ -12,11 +12,11 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Outages in the status and the readiness. */
+/** Tests how ongoing problems (outages) appear in the status and readiness endpoints. */
 class OutageApiTest {
 
     @Test
-    void the_status_lists_every_outage_but_only_blocking_ones_affect_readiness() {
+    void an_outage_makes_the_node_unready_only_if_it_stops_traffic() {
         try (Rig rig = new Rig()) {
             rig.outages =
                     List.of(new Ongoing(new Outage(Kind.PEER_DEAD, "lb-2", "lb-2 is dead"), Duration.ofSeconds(4)));

@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Paths and origins as people type them. */
+/** Tests variant spellings of URL paths and CORS origins. */
 class SpellingsTest {
 
     @Test
-    void a_trailing_slash_is_accepted_outside_the_api_and_odd_paths_cause_no_server_error() {
+    void a_trailing_slash_is_accepted_only_on_non_api_paths() {
         Map<String, Integer> statuses = Map.of(
                 "/health/", 200,
                 "/ready/", 200,

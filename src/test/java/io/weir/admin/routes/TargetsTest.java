@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Health, drains and circuits over HTTP. */
+/** Tests the admin API endpoints for target health, draining and circuit breakers. */
 class TargetsTest {
 
     private final Rig rig = new Rig();

@@ -47,7 +47,7 @@ class WeightsApiTest {
     }
 
     @Test
-    void the_query_selects_a_route() {
+    void a_query_parameter_selects_the_route_for_a_weight_change() {
         rig.routeByName();
         rig.post(WEB + "routes", "{\"source\": \"10.7.0.0/16\", \"target\": {\"ip\": \"10.0.0.9\", \"port\": 443}}");
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Access to the API: keys, origins, hosts and limits. */
+/** Tests access control in the admin API: API keys, the Origin and Host headers, and request limits. */
 class AccessTest {
 
     private static final String KEY = "correct-horse";
@@ -166,7 +166,7 @@ class AccessTest {
                 .hasMessageStartingWith("the key file " + missing + " does not exist");
     }
 
-    /** Each row has the headers of a request to an API without a key, and the status of the answer. */
+    /** The columns are the Host header, the Origin header and the expected HTTP status. No API key is configured. */
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
@@ -193,7 +193,7 @@ class AccessTest {
         }
     }
 
-    /** Binding to a loopback address is not enough to keep other hosts out. */
+    /** The server checks the client's address, because binding to loopback does not reliably keep other hosts out. */
     @Test
     void without_a_key_other_hosts_are_refused_on_every_path() {
         try (Rig rig = new Rig()) {
@@ -314,7 +314,7 @@ class AccessTest {
 
     /** Opens more stalled connections than the server's limit. */
     @Test
-    @Timeout(120) // only a guard against hangs
+    @Timeout(120) // generous, because it only has to catch a hung test
     void unfinished_requests_do_not_block_other_clients() throws IOException {
         List<Socket> dripping = new ArrayList<>();
         try (Rig rig = new Rig()) {
@@ -343,7 +343,7 @@ class AccessTest {
     }
 
     @Test
-    void only_the_full_key_sees_the_arguments_of_programs() throws IOException {
+    void the_arguments_of_check_commands_are_hidden_from_a_read_only_key() throws IOException {
         Path readOnly = file("read-only", "only-for-reading\n");
         String config = "{:proxies [] :settings {:commands {\"db\" [\"/bin/check\" \"-p\" \"s3cret\"]}}}";
         try (Rig rig =

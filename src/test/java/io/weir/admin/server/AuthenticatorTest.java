@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Authentication and authorization, without a server. */
+/** Tests authentication and authorization without an HTTP server. */
 class AuthenticatorTest {
 
     private static final String KEY = "correct-horse";
@@ -95,7 +95,7 @@ class AuthenticatorTest {
                 .isEqualTo("WRITE");
     }
 
-    /** A sandboxed page has the origin null. */
+    /** Browsers send the header "Origin: null" for requests from a sandboxed page. */
     @ParameterizedTest
     @CsvSource({
         "*, https://evil.example, READ, READ",
@@ -110,7 +110,7 @@ class AuthenticatorTest {
         "https://ops.example, https://evil.example, READ, 403 foreign-origin",
         "https://ops.example, null, READ, 403 foreign-origin"
     })
-    void without_a_key_only_named_origins_and_the_dashboard_may_write(
+    void without_an_api_key_only_listed_origins_and_the_dashboard_may_write(
             String allowed, String origin, Access access, String answer) {
         assertThat(answer(callers(Optional.empty(), allowed), access, caller("127.0.0.1", "Origin", origin)))
                 .isEqualTo(answer);

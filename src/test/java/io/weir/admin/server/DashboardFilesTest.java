@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The dashboard's files over HTTP. */
+/** Tests how the HTTP server serves the static files of the dashboard. */
 class DashboardFilesTest {
 
     private static final Path SOURCES = Path.of("src/main/resources/io/weir/admin/server/dashboard");

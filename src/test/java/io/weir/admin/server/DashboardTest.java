@@ -149,7 +149,7 @@ class DashboardTest {
     }
 
     @Test
-    void the_first_screen_has_the_host_its_problems_and_seven_targets_with_their_errors_and_buttons() {
+    void the_first_screen_shows_problems_and_seven_targets_without_scrolling() {
         restart(new Rig(Rig.OPEN, """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 443 :protocols [:tcp]}
                             :default-target ["10.0.0.1:8080" "10.0.0.2:8080" "10.0.0.3:8080"]}
@@ -294,7 +294,7 @@ class DashboardTest {
     }
 
     @Test
-    void a_target_of_two_proxies_can_be_drained_in_both_without_losing_the_focus() {
+    void a_target_shared_by_two_proxies_can_be_drained_in_both_at_once() {
         restart(new Rig(Rig.OPEN, """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
                             :default-target {:ip "10.0.0.1" :port 8080}}
@@ -365,7 +365,7 @@ class DashboardTest {
                 .isEqualTo("––––");
         assertThat(browser.number("#target-table tbody button:not(:disabled)")).isZero();
         browser.keep("lost");
-        browser.complaints(); // clear the errors of the failed requests
+        browser.complaints(); // clears the browser errors that the failed requests caused
     }
 
     @Test
@@ -381,7 +381,7 @@ class DashboardTest {
                                 "try { document.body.innerHTML = '<i>'; return 'set' } catch (refused) { return refused.name }")
                         .asText())
                 .isEqualTo("TypeError");
-        browser.complaints(); // clear the error of the blocked assignment
+        browser.complaints(); // clears the browser error from the blocked innerHTML assignment
     }
 
     @Test

@@ -33,7 +33,7 @@ class KeyGuessesTest {
     }
 
     @Test
-    void after_ten_wrong_keys_only_one_per_second_is_checked() {
+    void a_client_is_limited_to_one_attempt_per_second_after_ten_wrong_keys() {
         exhaust("198.51.100.7");
         int looked = 0;
         for (int i = 0; i < 6000; i++) {
@@ -53,7 +53,7 @@ class KeyGuessesTest {
     }
 
     @Test
-    void local_callers_are_delayed_for_each_key_instead_of_rejected() {
+    void local_clients_are_delayed_on_each_attempt_instead_of_locked_out() {
         AtomicInteger turns = new AtomicInteger();
         KeyGuesses slow = new KeyGuesses(turns::incrementAndGet);
         assertThat(slow.grantThrottled("a-guess-more", keys)).isEqualTo(Grant.NONE);

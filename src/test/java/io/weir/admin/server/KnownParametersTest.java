@@ -38,7 +38,7 @@ class KnownParametersTest {
     }
 
     @Test
-    void a_misspelt_filter_ends_no_connection_and_gets_a_suggestion() {
+    void a_delete_request_with_a_misspelt_filter_is_refused_with_a_suggestion() {
         HttpResponse<String> answer = rig.delete("/api/v1/connections?proxy=web&taget=10.0.0.1:8080");
 
         assertThat(answer.statusCode()).isEqualTo(422);

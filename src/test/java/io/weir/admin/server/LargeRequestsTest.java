@@ -30,8 +30,8 @@ class LargeRequestsTest {
     }
 
     /**
-     * Sends the body twice. Each request reserves the whole heap budget, so the second shows that the first released
-     * it.
+     * Sends the request twice to detect a leak. Each request reserves all the heap that the server allows for requests,
+     * so the second request can only run if the first has released its reservation.
      */
     @Test
     void a_body_with_too_many_values_is_refused_with_the_limit() {

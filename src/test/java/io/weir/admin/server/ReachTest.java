@@ -47,7 +47,7 @@ class ReachTest {
             Stats.class,
             Cluster.class);
 
-    /** The methods of the Java API, with the request that does the same. */
+    /** Each line has a Java API interface, its methods, and the equivalent HTTP request. */
     private static final String REACHED = """
             Operations apply replace                           POST config
             Operations status                                  GET status

@@ -12,7 +12,7 @@ class RequestRateTest {
 
     private final RequestRate rate = new RequestRate(PER_SECOND, PER_SECOND, 0);
 
-    /** How many of these simultaneous requests are allowed. */
+    /** Makes the given number of requests at the same instant, and returns how many the rate limiter allows. */
     private long allowed(Duration now, int requests) {
         return IntStream.range(0, requests)
                 .filter(request -> rate.allows(now.toNanos()))

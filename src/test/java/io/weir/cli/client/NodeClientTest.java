@@ -57,7 +57,7 @@ class NodeClientTest {
     }
 
     @Test
-    void peek_returns_a_leading_field_before_the_response_is_complete() throws IOException {
+    void the_first_json_field_can_be_read_before_the_response_is_complete() throws IOException {
         CompletableFuture<Void> peeked = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
         NodeClient.Pending page = clientOf(exchange -> {
                     exchange.sendResponseHeaders(200, 0);
@@ -73,7 +73,7 @@ class NodeClientTest {
     }
 
     @Test
-    void peek_finds_a_trailing_field_as_sent_by_earlier_versions() throws IOException {
+    void the_paging_cursor_is_also_found_at_the_end_of_a_response() throws IOException {
         NodeClient client = clientOf(exchange -> {
             exchange.sendResponseHeaders(200, 0);
             send(exchange, "{" + ROWS + ",\"next\":\"there\"}");
@@ -92,7 +92,7 @@ class NodeClientTest {
     }
 
     @Test
-    void peek_fails_on_a_truncated_response() throws IOException {
+    void reading_a_field_from_a_truncated_response_fails() throws IOException {
         NodeClient client = clientOf(exchange -> {
             exchange.sendResponseHeaders(200, 100);
             send(exchange, "{}");
@@ -124,7 +124,7 @@ class NodeClientTest {
     }
 
     @Test
-    void a_no_room_error_is_not_mistaken_for_already_done() throws IOException {
+    void a_409_for_a_full_table_is_reported_as_an_error() throws IOException {
         NodeClient client = clientOf(exchange -> {
             exchange.sendResponseHeaders(409, 0);
             send(exchange, "{\"code\": \"no-room\", \"error\": \"the table is full\"}");
@@ -154,7 +154,7 @@ class NodeClientTest {
     }
 
     @Test
-    void a_slow_request_is_awaited_while_the_node_answers_probes() throws IOException {
+    void the_client_waits_for_a_slow_response_while_the_health_endpoint_answers() throws IOException {
         CompletableFuture<Void> probed = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
         NodeAddress address = clientOf(exchange -> {
                     if (exchange.getRequestMethod().equals("POST")) {

@@ -116,7 +116,7 @@ class TrustedCertificatesTest {
     }
 
     @Test
-    void a_file_without_certificates_is_bad_usage() throws IOException {
+    void a_ca_file_without_certificates_is_a_usage_error() throws IOException {
         Files.writeString(file("empty.pem"), "");
         assertThat(run("ready", "--ca-file", file("empty.pem").toString())).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString())

@@ -90,7 +90,7 @@ class CliTest {
         assertThat(services.started).isNull();
     }
 
-    /** Combines each option of plain {@code weir} with each command, with the option first. */
+    /** Returns every pair of a top-level {@code weir} option and a subcommand. */
     static Stream<Arguments> optionsBeforeCommands() {
         return commands()
                 .filter(command -> !command.isEmpty() && !command.equals("run"))
@@ -183,7 +183,7 @@ class CliTest {
     }
 
     @Test
-    void check_reports_a_service_stopping_problem_as_a_single_error() {
+    void the_check_command_prints_one_error_if_the_service_could_not_start() {
         services.missing = List.of("no address", "no route");
         services.stoppers = List.of("no address");
         assertThat(run("check", "web.edn")).isEqualTo(ExitCode.USAGE);
@@ -222,7 +222,7 @@ class CliTest {
         assertThat(services.started).isNull();
     }
 
-    /** The empty string for the program itself, and the name of each command. */
+    /** Returns the name of each subcommand, and an empty string for {@code weir} without a subcommand. */
     static Stream<String> commands() {
         PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
         return new Cli(new FakeCommandServices(), nowhere, nowhere)

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Showing and synchronising the cluster of a node. */
+/** Tests the {@code weir cluster} commands. */
 class ClusterCommandTest extends NodeCommandFixture {
 
     @Test
@@ -26,7 +26,7 @@ class ClusterCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_cluster_is_shown_with_its_nodes_and_synchronised() throws IOException {
+    void the_status_nodes_and_sync_commands_report_the_cluster_state() throws IOException {
         rig.cluster.join();
         assertThat(run("cluster", "status")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines())
@@ -61,7 +61,7 @@ class ClusterCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void sync_fails_if_a_peer_is_dead_but_not_if_it_left() {
+    void the_sync_command_fails_for_a_dead_peer_but_not_for_a_cleanly_stopped_peer() {
         rig.cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
         assertThat(run("cluster", "sync")).isEqualTo(ExitCode.FAILED);
         assertThat(out.toString()).isEqualTo("facts and connections compared: in sync with lb-2; dead: lb-3\n");
@@ -73,7 +73,8 @@ class ClusterCommandTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @CsvSource({"DEAD, 1, ; dead: lb-2", "LEFT, 0, ''"})
-    void sync_fails_if_the_only_peer_is_dead_but_not_if_it_left(ClusterNode.State state, int exitCode, String dead) {
+    void the_sync_command_without_live_peers_fails_only_if_a_peer_is_dead(
+            ClusterNode.State state, int exitCode, String dead) {
         rig.cluster.become(CannedCluster.ofTwo(state));
         assertThat(run("cluster", "sync")).isEqualTo(exitCode);
         assertThat(out.toString())

@@ -119,7 +119,7 @@ class ConnectionPrinterTest {
         }
     }
 
-    /** A table of a million flows. */
+    /** Simulates a scan of a table with a million flows, and counts how many flows the visitor reads. */
     private void table(BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
         Flow.Peer end = Events.peer("192.0.2.9", 1);
         Flow flow = new Flow(

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Listing and ending the connections of a node. */
+/** Tests the {@code weir connections} command, which lists and ends connections. */
 class ConnectionsCommandTest extends NodeCommandFixture {
 
     @Test
@@ -29,7 +29,7 @@ class ConnectionsCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void connections_whose_hello_was_read_show_their_sni_route() throws IOException {
+    void a_connection_shows_its_sni_route_if_its_tls_hello_was_parsed() throws IOException {
         rig.flows.add(5);
 
         assertThat(json("connections", "--json").findValuesAsText("hello-read"))

@@ -38,7 +38,7 @@ abstract class NodeCommandFixture {
         rig.close();
     }
 
-    /** Runs a command for the test's node, unless the environment names another one. */
+    /** Runs a CLI command against the test node, or against WEIR_URL if the test has set that variable. */
     int run(String... arguments) {
         services.environment.putIfAbsent("WEIR_URL", rig.admin.url());
         out.getBuffer().setLength(0);

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Printing and creating revisions. */
+/** Tests the commands that print and create revisions, which are stored versions of the configuration. */
 class RevisionCommandsTest extends NodeCommandFixture {
 
     @Test
@@ -76,7 +76,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void restore_ignores_the_parent_revision_of_the_backup() throws IOException {
+    void restoring_a_backup_ignores_its_parent_revision() throws IOException {
         run("history", "current");
         String backup = Files.writeString(directory.resolve("backup.edn"), out.toString())
                 .toString();
@@ -90,7 +90,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_backup_with_long_lists_can_be_restored_beyond_the_usual_size_limits() throws IOException {
+    void a_backup_with_large_address_lists_may_exceed_the_usual_size_limit() throws IOException {
         String text = "{:proxies []}\n;; weir-list 1 /list lb-1 1 0 " + "A".repeat(9 << 20) + "\n";
         Path backup = Files.writeString(directory.resolve("backup.edn"), text);
 
@@ -131,7 +131,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
         "undrain 10.0.0.9:80,              1",
         "drain 10.0.0.9:80,                1"
     })
-    void if_needed_accepts_a_repeated_command_but_no_other_refusal(String command, int exitCode) {
+    void the_if_needed_option_ignores_only_errors_for_changes_already_in_effect(String command, int exitCode) {
         assertThat(run("drain", "10.0.0.1:8080")).isEqualTo(ExitCode.DONE);
 
         assertThat(run(command.split(" "))).isEqualTo(ExitCode.FAILED);
@@ -142,7 +142,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void if_needed_still_applies_a_needed_change() {
+    void the_if_needed_option_applies_a_change_that_is_not_yet_in_effect() {
         rig.put("/api/v1/proxies/web/targets", "[\"10.0.0.1:8080\", \"[2001:db8::1]:80\"]");
 
         assertThat(run("target", "add", "web", "10.0.0.1:8080", "5", "--if-needed"))

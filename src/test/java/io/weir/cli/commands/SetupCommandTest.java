@@ -90,7 +90,7 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"10.0.0.251", "127.0.0.1"})
-    void this_host_can_be_a_backend_unless_it_is_part_of_a_pair(String own) {
+    void the_load_balancer_host_can_be_a_backend_only_without_a_failover_peer(String own) {
         assertThat(answer("y", "--vip", "192.0.2.80", "--target", own + ":8080"))
                 .isZero();
         assertThat(services.written.values()).anyMatch(text -> text.contains("{:ip \"" + own + "\" :port 8080}"));
@@ -107,7 +107,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void questions_repeat_until_the_input_ends_if_the_configuration_is_invalid() {
+    void setup_prompts_again_if_the_answers_give_an_invalid_configuration() {
         services.refusals = List.of(":4: proxies[0]: wrong");
         assertThat(answer("192.0.2.80;;;10.0.0.1;;", "--yes")).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains("proxies[0]: wrong");
@@ -125,7 +125,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void a_summary_is_shown_unless_the_difference_is_requested() {
+    void setup_prints_the_file_changes_only_with_the_diff_option() {
         assertThat(setup("--yes")).isZero();
         assertThat(out.toString())
                 .contains("create " + etc.resolve("weir/weir.edn"))
@@ -242,7 +242,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void doctor_lists_problems_before_warnings() {
+    void the_doctor_command_lists_problems_before_warnings() {
         services.findings = List.of(
                 Finding.good("kernel"),
                 Finding.warning("no weir runs"),

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The commands about targets: drain, undrain and health. */
+/** Tests the drain, undrain and health commands. */
 class TargetCommandsTest extends NodeCommandFixture {
 
     @Test
@@ -142,7 +142,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void the_health_command_shows_forces_and_checks_target_health() throws IOException {
+    void the_health_command_can_show_override_and_check_the_health_of_a_target() throws IOException {
         assertThat(run("health", "web", FIRST.toString(), "--force", "unhealthy"))
                 .isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines())

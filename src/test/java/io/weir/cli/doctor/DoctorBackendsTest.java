@@ -75,7 +75,7 @@ class DoctorBackendsTest {
     }
 
     @Test
-    void replies_through_another_router_are_reported_although_they_reach_this_host() throws Exception {
+    void replies_that_a_backend_sends_through_another_router_are_reported() throws Exception {
         try (ServerSocket _ = NetworkNamespace.run(hosts.path("web"), () -> new ServerSocket(80))) {
             assertThat(examine("tcp", ALONE, "10.0.0.1", "10.0.0.2", "10.0.0.3"))
                     .endsWith(
@@ -100,7 +100,7 @@ class DoctorBackendsTest {
     }
 
     @Test
-    void a_backup_reports_replies_through_itself_and_unreachable_backends() throws Exception {
+    void a_backup_node_reports_backends_that_are_unreachable_or_use_it_as_gateway() throws Exception {
         Vrrp backup = new Vrrp(true, Map.of("clients", new VipRole.Backup(0)));
         assertThat(examine("udp", backup, "10.0.0.1", "10.0.0.2", "10.0.0.9", "10.9.0.1"))
                 .containsExactly(

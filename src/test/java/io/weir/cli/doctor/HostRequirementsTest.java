@@ -22,7 +22,7 @@ class HostRequirementsTest {
     }
 
     @Test
-    void a_foreign_bind_address_prevents_a_start_but_one_missing_interface_of_two_does_not() {
+    void a_non_local_bind_address_is_fatal_but_a_missing_second_interface_is_not() {
         String file = """
                 {:proxies [{:name "web" :listen {:interfaces ["lo" "weir-none0"] :port 80} :default-target {:ip "10.0.0.1" :port 80}}]
                  :settings {:metrics {:enabled true :bind "203.0.113.7"} :admin-api {:enabled true}

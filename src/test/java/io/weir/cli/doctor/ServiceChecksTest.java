@@ -131,7 +131,7 @@ class ServiceChecksTest {
     }
 
     @Test
-    void a_file_that_no_service_runs_has_no_findings() {
+    void service_checks_are_skipped_if_no_systemd_unit_uses_the_configuration_file() {
         withheld.add(file.toString());
         properties.put("ExecStart weir.service", "{ argv[]=/usr/bin/weir run -c " + file + ".other ; }\n");
         assertThat(examine()).isEmpty();

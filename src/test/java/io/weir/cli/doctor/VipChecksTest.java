@@ -55,8 +55,8 @@ class VipChecksTest {
             include my more.vips   | BACKUP | 192.0.2.1  | WARNING .* not followed here.*
             ${VIP}                 | BACKUP | 192.0.2.1  | WARNING .* not followed here.*
             """)
-    void mismatches_between_file_role_and_addresses_are_reported(String line, String role, String held, String expected)
-            throws IOException {
+    void vips_that_contradict_the_keepalived_configuration_or_vrrp_role_are_reported(
+            String line, String role, String held, String expected) throws IOException {
         Files.writeString(Files.createDirectory(directory.resolve("more")).resolve("web.vips"), "192.0.2.80");
         assertThat(findings(FILE.replace("LINE", line), role, held)).matches(expected);
     }
@@ -101,7 +101,7 @@ class VipChecksTest {
     }
 
     @Test
-    void keepalived_still_configured_for_haproxy_is_diagnosed() throws IOException {
+    void a_keepalived_configuration_left_over_from_haproxy_is_reported() throws IOException {
         String file = """
                 vrrp_script check { script "SCRIPT" }
                 vrrp_instance clients { virtual_ipaddress { ADDRESS } }
@@ -134,7 +134,7 @@ class VipChecksTest {
         "--use-file=/a -n, /a",
         "--use-file /a, /a"
     })
-    void keepaliveds_file_is_taken_from_its_command_line(String arguments, Path file) {
+    void the_keepalived_configuration_path_is_read_from_the_keepalived_command_line(String arguments, Path file) {
         assertThat(KeepalivedFile.namedBy(List.of(arguments.split(" ")))).isEqualTo(file);
     }
 

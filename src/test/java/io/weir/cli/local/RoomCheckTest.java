@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code weir check} and files that are too large for the data path. */
+/** Tests {@code weir check} with configurations that are too large for the BPF maps. */
 class RoomCheckTest {
 
     private static final String PAIR = "{:ip \"10.0.0.1\" :port # :weight 50} {:ip \"10.0.0.2\" :port # :weight 50}";
@@ -52,7 +52,7 @@ class RoomCheckTest {
     }
 
     @Test
-    void listeners_are_counted_on_interfaces_that_this_host_lacks() throws IOException {
+    void listeners_on_missing_interfaces_count_towards_the_listener_limit() throws IOException {
         Path file = Files.writeString(
                 directory.resolve("weir.edn"), """
                 {:proxies [{:name "web" :listen {:interfaces [%s] :ports [%s]} :default-target {:ip "10.0.0.9" :port 1}}]}

@@ -129,7 +129,7 @@ class TypedFilesTest {
 
     @ParameterizedTest
     @MethodSource("encodings")
-    void every_file_is_read_in_every_usual_encoding(String charset, String mark) throws IOException {
+    void every_configuration_and_key_file_can_be_utf_8_or_utf_16(String charset, String mark) throws IOException {
         save("own.key", KEY + "\r\n", charset, mark);
         save("ring", RING_KEY + "\u00a0\r\n# the old one\r\n", charset, mark);
         save("saved.crt", text("rsa.crt").replace("\n", "\r\n"), charset, mark);

@@ -80,7 +80,7 @@ class TopFrameTest {
     }
 
     @Test
-    void failures_are_shown_at_their_target_or_at_their_proxy() throws IOException {
+    void failures_are_shown_per_target_or_per_proxy_if_they_have_no_target() throws IOException {
         TopFrame frame = TopFrame.between(failing(10, 4, 1), failing(12, 18, 7));
         assertThat(frame.lines("head", TopRow.Order.NEW, false, 100, 24))
                 .anyMatch(line -> line.matches("a +t1 +50 +0 +7 +1 .*"))
@@ -102,7 +102,7 @@ class TopFrameTest {
     }
 
     @Test
-    void a_target_has_one_row_per_proxy_and_the_rows_add_up() throws IOException {
+    void a_shared_target_has_one_row_per_proxy() throws IOException {
         String[] rows = {row("a", "t", 0, 4, 0, 0), row("a", "t", 0, 4, 0, 0), row("b", "t", 0, 3, 0, 0)};
         TopFrame frame = TopFrame.between(sample(1, rows), sample(2, rows));
         assertThat(frame.targets()).hasSize(2);

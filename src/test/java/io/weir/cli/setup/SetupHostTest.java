@@ -45,7 +45,7 @@ class SetupHostTest {
 
     @Test
     @Tag("lab") // needs root, and the user that Debian's BIRD package creates
-    void birds_directory_is_written_without_following_its_symlinks() throws IOException {
+    void bird_configuration_files_are_written_without_following_symlinks() throws IOException {
         UserPrincipal bird = etc.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("bird");
         Path secret = Files.writeString(etc.resolve("shadow"), "secret");
         Path file =

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** How nodes divide the health checks, as seen by one node's exchange. */
+/** Tests how one node divides the health checks with its peers. */
 class DividedChecksTest extends FactExchangeFixture {
 
     private static final FactKey HEALTH = new FactKey(TARGET, Kind.HEALTH);
@@ -35,7 +35,7 @@ class DividedChecksTest extends FactExchangeFixture {
     private static final Sync SHARING = new Sync(true, true, true, true, OptionalInt.of(2));
 
     @Test
-    void checks_are_divided_only_with_peers_that_have_the_same_fingerprint() {
+    void health_checks_are_divided_only_among_peers_with_the_same_check_configuration() {
         FactExchange exchange = exchange(SHARING);
         exchange.up(OTHER, at(0));
         exchange.checks(CHECKS, at(1));
@@ -59,7 +59,7 @@ class DividedChecksTest extends FactExchangeFixture {
 
     @ParameterizedTest
     @MethodSource("otherChecks")
-    void any_difference_in_a_health_check_changes_the_fingerprint(HealthCheck other) {
+    void any_change_to_a_health_check_changes_the_configuration_fingerprint(HealthCheck other) {
         FactExchange exchange = exchange(SHARING);
         exchange.checks(CHECKS, at(1));
         long fingerprint = ((FactFrame.Digest) sent.getLast()).checks();
@@ -118,7 +118,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void the_digest_is_resent_to_a_peer_that_answered_an_outdated_fingerprint() {
+    void the_check_fingerprint_is_resent_until_the_peer_acknowledges_it() {
         FactExchange exchange = exchange(SHARING);
         exchange.checks(CHECKS, at(1));
         long fingerprint = ((FactFrame.Digest) sent.getLast()).checks();
@@ -138,7 +138,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_healthy_target_is_reported_once_if_checks_are_divided() {
+    void a_healthy_target_is_gossiped_once_if_nodes_divide_the_health_checks() {
         FactExchange exchange = exchange(SHARING);
         exchange.checks(CHECKS, at(0));
         exchange.decided(List.of(new Decision.Checked(TARGET, true, "")), at(1));
@@ -154,7 +154,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_first_healthy_report_does_not_override_a_concurrent_failure() {
+    void an_initial_healthy_report_from_a_peer_does_not_override_a_local_failure() {
         FactExchange exchange = exchange(SHARING);
         exchange.decided(List.of(new Decision.Checked(TARGET, false, "timeout")), at(1));
         exchange.received(

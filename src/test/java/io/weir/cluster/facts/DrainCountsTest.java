@@ -47,7 +47,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_waits_for_a_dead_peers_connections_during_the_hold_time() {
+    void a_drain_counts_the_connections_of_a_dead_peer_for_ten_more_seconds() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         counted(exchange, 3);
         exchange.died(PEER, at(1_000));
@@ -91,7 +91,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_long_count_interval_extends_the_wait_for_a_dead_peer() {
+    void a_drain_waits_longer_for_a_dead_peer_if_connections_are_counted_less_often() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.drains().drainCountInterval(Duration.ofSeconds(30));
         exchange.died(PEER, at(0));
@@ -125,7 +125,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_restored_drain_waits_for_peers_and_any_undrain_ends_it_if_it_was_never_shared() {
+    void a_local_drain_restored_after_a_restart_is_ended_by_any_undrain_from_a_peer() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));

@@ -16,7 +16,10 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 
-/** One node's exchange with one peer. Records the frames that the exchange sends and the calls of its listener. */
+/**
+ * Sets up one node that exchanges facts (the health, drain and circuit breaker state of targets) with one peer. Records
+ * the frames that the node sends and the callbacks that it makes.
+ */
 abstract class FactExchangeFixture {
 
     static final NodeId SELF = new NodeId("lb-1");

@@ -15,7 +15,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests the fact exchange of a single node. The simulation tests cover several nodes. */
+/** Tests how a single node exchanges target state (facts) with its peers. Simulation tests cover several nodes. */
 class FactExchangeTest extends FactExchangeFixture {
 
     @Test
@@ -30,7 +30,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void facts_of_an_unshared_kind_are_relayed_but_neither_created_nor_applied() {
+    void a_node_with_drain_sharing_disabled_only_relays_the_drains_of_peers() {
         FactExchange exchange = exchange(new Sync(true, true, false, true, OptionalInt.empty()));
         exchange.decided(List.of(new Decision.Drained(TARGET, TIMEOUT)), at(5));
         assertThat(gossiped).isEmpty();
@@ -46,7 +46,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void an_equal_digest_is_answered_with_done_and_a_different_one_with_the_differing_facts() {
+    void a_node_sends_its_target_state_only_if_the_digest_of_the_peer_differs() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         FactFrame.Digest nothing = new FactFrame.Digest(new Buckets(), Set.of(Kind.values()), 0, List.of());
         exchange.received(PEER, FactWriter.digest(nothing), at(1));
@@ -82,7 +82,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void facts_with_a_future_timestamp_are_counted_and_can_still_be_overruled() {
+    void a_drain_with_a_future_timestamp_can_be_cancelled() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         SharedFact.Drain farAhead = drain(WALL + 3_600_000);
         exchange.received(PEER, facts(farAhead), at(1));
@@ -102,7 +102,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_first_healthy_result_does_not_override_a_live_peers_failure() {
+    void an_initial_healthy_result_does_not_override_a_failure_reported_by_a_peer() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.received(PEER, facts(new SharedFact.Health(false, "timeout", new HybridTime(WALL, 0, PEER))), at(1));
         exchange.decided(List.of(new Decision.Checked(TARGET, true, "")), at(2));

@@ -66,7 +66,7 @@ class FactStoreTest {
     }
 
     @Test
-    void a_node_with_the_target_configured_resets_the_age_of_its_facts_on_peers() {
+    void the_state_of_a_target_does_not_expire_while_a_peer_has_the_target_configured() {
         FactStore owner = new FactStore(INTERVAL);
         owner.configured(Set.of(KEY.target()), 0);
         owner.put(KEY, DOWN, 0, 0);

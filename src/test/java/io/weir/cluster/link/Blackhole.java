@@ -53,7 +53,7 @@ final class Blackhole implements AutoCloseable {
                     }
                 }
             } catch (IOException closed) {
-                // One of the two nodes has closed.
+                // One of the two nodes has closed the connection.
             }
         });
     }

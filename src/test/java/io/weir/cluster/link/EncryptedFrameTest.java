@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The frames of one session, intact and modified in transit. */
+/** Tests the decryption of intact frames, and of frames that were modified in transit. */
 class EncryptedFrameTest {
 
     private static final int LIMIT = 100;

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class EphemeralKeyTest {
 
-    /** RFC 7748, section 6.1. */
+    /** The X25519 test vectors from RFC 7748, section 6.1. */
     private static final String ALICES_PRIVATE = "77076d0a7318a57d3c16c17251b26645df4c2f87ebc0992ab177fba51db92c2a";
 
     private static final String ALICES_PUBLIC = "8520f0098930a754748b7ddcb43ef75a0dbf3a0d26381af4eba4a98eaa9b4e6a";
@@ -55,7 +55,10 @@ class EphemeralKeyTest {
         assertThat(one.publicKey()).isNotEqualTo(other.publicKey());
     }
 
-    /** Points of small order give a secret that anybody can compute. The last four values are not below the prime. */
+    /**
+     * The first five X25519 public keys have a small order, so anybody could compute the shared secret. The last four
+     * are out of range, because they are at least the field prime 2^255 - 19.
+     */
     @ParameterizedTest
     @ValueSource(
             strings = {

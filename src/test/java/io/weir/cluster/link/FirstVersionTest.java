@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Current nodes together with nodes of protocol version 1, which has no forward secrecy. */
+/** Tests compatibility with nodes that use version 1 of the cluster protocol, which has no forward secrecy. */
 class FirstVersionTest {
 
     private static final Path RECORDED = Path.of("src/test/resources/io/weir/cluster/link/session-0.1.0.txt");
@@ -64,7 +64,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void the_capability_byte_follows_all_fields_that_version_1_reads() throws IOException {
+    void the_capability_byte_is_appended_after_the_fields_of_protocol_version_1() throws IOException {
         Identity first = identity("caller", 3);
         Identity present = new Identity(first.node(), first.boot(), first.address(), first.age());
 
@@ -87,7 +87,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void the_readiness_fields_come_last_and_fit_the_frame_size_of_version_1() throws IOException {
+    void an_identity_with_readiness_fields_stays_compatible_with_protocol_version_1() throws IOException {
         Identity first = identity("n".repeat(64), 3);
         Identity.Standing standing = new Identity.Standing(
                 true,
@@ -116,7 +116,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void the_test_implementation_of_version_1_matches_the_recorded_release() throws Exception {
+    void the_test_implementation_of_protocol_version_1_reproduces_a_recorded_session() throws Exception {
         ByteArrayOutputStream byCaller = new ByteArrayOutputStream();
         FirstVersion caller =
                 first(identity("caller", 3), 0x11, new ByteArrayInputStream(recorded("toCaller")), byCaller);
@@ -150,7 +150,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void a_node_of_version_1_answers_a_new_one_at_once_and_frames_go_both_ways() throws Exception {
+    void a_current_node_can_connect_to_a_node_with_protocol_version_1() throws Exception {
         FirstVersion called = first(Pair.CALLED, 0x22, toCalled.out, toCaller.in);
         CompletableFuture<Session> calling = Pair.async(toCalled.in, () -> caller(false));
         assertThat(called.answer()).isEqualTo(Pair.CALLER.bytes());
@@ -178,7 +178,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void a_node_that_requires_forward_secrecy_answers_version_1_with_its_own_version() throws Exception {
+    void a_node_that_requires_forward_secrecy_refuses_a_version_1_caller() throws Exception {
         CompletableFuture<Session> answering = Pair.async(
                 toCaller.in,
                 () -> Pair.handshake(Pair.CALLED, Pair.ONE, true)
@@ -195,7 +195,7 @@ class FirstVersionTest {
         for (int place = lastOfNonce - 7; place < lastOfNonce; place++) {
             Pipe changed = new Pipe().change(place);
             HandshakeTest.refused(
-                    LinkRefusal.TRUNCATED, // the caller has seen the change and hung up
+                    LinkRefusal.TRUNCATED, // the caller detects the tampering and disconnects
                     () -> Pair.of(
                             Pair.handshake(Pair.CALLER, Pair.ONE),
                             Pair.handshake(Pair.CALLED, Pair.ONE),

@@ -50,7 +50,7 @@ class HandshakeTest {
     }
 
     @Test
-    void frames_go_both_ways() throws IOException {
+    void frames_can_be_sent_in_both_directions_after_the_handshake() throws IOException {
         Pair pair = Pair.of(Pair.ONE, Pair.ONE);
         pair.caller.writer().write(EncryptedFrame.data(new byte[] {1, 2, 3}));
         pair.caller.writer().write(EncryptedFrame.ask());
@@ -86,9 +86,9 @@ class HandshakeTest {
         refused(LinkRefusal.NO_KEY, () -> Pair.of(Pair.ONE, Keyring.none()));
     }
 
-    /** Key ids are sent in the clear, so anybody can learn one. */
+    /** The id of a cluster key is sent unencrypted, so knowing the id must not be enough to authenticate. */
     @Test
-    void a_caller_that_knows_only_the_key_id_is_refused() throws IOException {
+    void a_client_that_knows_the_key_id_but_not_the_key_is_refused() throws IOException {
         Hello hello = new Hello(
                 LinkKind.CONTROL,
                 new byte[32],
@@ -99,9 +99,9 @@ class HandshakeTest {
                 .isEqualTo(LinkRefusal.WRONG_KEY);
     }
 
-    /** A man in the middle that answers instead of the called node. */
+    /** Simulates a man in the middle that answers the handshake in place of the real peer. */
     @Test
-    void a_called_node_that_knows_only_the_key_id_is_refused() {
+    void a_server_that_knows_the_key_id_but_not_the_key_is_refused() {
         byte[] reply = new Reply(
                         Hello.FIRST,
                         Reply.Verdict.TAKEN,
@@ -130,8 +130,8 @@ class HandshakeTest {
     }
 
     /**
-     * The second node cannot recognize the replay, but it chooses a different nonce, so the recorded messages are
-     * invalid.
+     * A node that did not see the original session cannot recognize the replay. It still refuses the recorded messages,
+     * because it chooses a new nonce and therefore derives different session keys.
      */
     @Test
     void a_recorded_session_is_refused_by_another_node() throws IOException {
@@ -200,7 +200,6 @@ class HandshakeTest {
         return bytes;
     }
 
-    /** Random input is never accepted, and causes nothing but a refusal. */
     @Test
     void random_bytes_never_complete_a_handshake() {
         RecentNonces nonces = new RecentNonces();

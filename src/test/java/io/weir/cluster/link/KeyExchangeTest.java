@@ -42,7 +42,10 @@ class KeyExchangeTest {
         assertThat(publicKeyOperations).hasValue(2);
     }
 
-    /** An attacker records a session, obtains the shared key later, and derives every key that follows from it. */
+    /**
+     * Tests forward secrecy: an attacker records a session, later obtains the pre-shared key, and tries to decrypt the
+     * recording with every key that can be derived from the pre-shared key.
+     */
     @Test
     void a_recorded_session_cannot_be_decrypted_with_the_shared_key() throws IOException {
         Pair pair = pair(new Pipe(), new Pipe());
@@ -57,7 +60,7 @@ class KeyExchangeTest {
         assertThat(opens(transcript, callers, HELLO_BYTES + KEY_BYTES)).isFalse();
     }
 
-    /** The same attack as above, to show that it succeeds without the key exchange. */
+    /** Shows that the test's attack is real: protocol version 1 has no key exchange, so the attack succeeds there. */
     @Test
     void a_recorded_session_of_version_1_can_be_decrypted_with_the_shared_key() throws Exception {
         Pipe toCalled = new Pipe();
@@ -114,7 +117,7 @@ class KeyExchangeTest {
     }
 
     @Test
-    void an_answer_without_the_key_causes_no_public_key_operation() throws IOException {
+    void an_unauthenticated_handshake_reply_causes_no_public_key_operation() throws IOException {
         byte[] recorded = pair(new Pipe(), new Pipe()).toCaller.all();
         publicKeyOperations.set(0);
         HandshakeTest.refused(

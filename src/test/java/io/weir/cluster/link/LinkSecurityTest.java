@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Peers with the right key that are refused nevertheless, over loopback. */
+/** Tests the cases in which a peer is refused although it has the correct key. */
 @Tag("cluster")
 class LinkSecurityTest {
 
@@ -89,7 +89,7 @@ class LinkSecurityTest {
     }
 
     @Test
-    void a_link_fails_if_the_wrong_node_answers_and_that_nodes_own_link_stays_up() throws Exception {
+    void a_connection_that_reaches_the_wrong_node_fails_without_disturbing_other_links() throws Exception {
         Links to = node("listener");
         Links from = node("sender");
         AtomicInteger downs = new AtomicInteger();

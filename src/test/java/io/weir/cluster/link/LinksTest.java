@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Links over loopback. */
+/** Tests the TCP links between cluster nodes, using the loopback interface. */
 @Tag("cluster")
 class LinksTest {
 
@@ -200,7 +200,7 @@ class LinksTest {
     }
 
     @Test
-    void a_caller_that_hangs_up_before_the_node_starts_is_not_counted() throws IOException {
+    void a_connection_closed_before_the_node_starts_is_not_counted_as_refused() throws IOException {
         Identity self = Pair.identity("listener");
         Links to = new Links(
                 IpAddress.parse("127.0.0.1"),
@@ -231,13 +231,13 @@ class LinksTest {
                 Thread.onSpinWait();
             }
         } catch (SocketException reset) {
-            // The node closed the connection before it had read everything.
+            // The node closed the connection with data still unread, which causes a reset.
         }
     }
 
-    /** More silent connections than the limit, from the peer's own address. */
+    /** Opens more idle connections than the handshake limit allows, from the same address as the real peer. */
     @Test
-    void silent_callers_cannot_lock_out_a_peer() throws IOException {
+    void idle_connections_cannot_lock_out_a_peer() throws IOException {
         Links to = listener(Pair.ONE);
         List<Socket> silent = new ArrayList<>();
         try {
@@ -277,7 +277,7 @@ class LinksTest {
                 stranger.shutdownOutput();
                 drain(stranger);
             } catch (SocketException reset) {
-                // The node closed the connection before it had read everything.
+                // The node closed the connection with data still unread, which causes a reset.
             }
             Await.until("it is counted", () -> total(to) == before + 1);
         });

@@ -36,7 +36,7 @@ final class Pair {
                 new NodeId(name), UUID.randomUUID(), new PeerAddress("127.0.0.1", 7946), Duration.ofSeconds(1));
     }
 
-    /** A keyring in which each key repeats one of these bytes. */
+    /** Returns a keyring with one key for each argument. Each key is that byte repeated 32 times. */
     static Keyring keys(int... bytes) {
         StringBuilder text = new StringBuilder();
         for (int b : bytes) {
@@ -49,7 +49,11 @@ final class Pair {
         return of(callers, calleds, new RecentNonces());
     }
 
-    /** @throws RefusedLinkException the called node's refusal, or the caller's if the called node does not refuse */
+    /**
+     * Runs a handshake between two nodes with the given keyrings.
+     *
+     * @throws RefusedLinkException if either node refuses. If both do, this is the exception of the called node
+     */
     static Pair of(Keyring callers, Keyring calleds, RecentNonces nonces) throws IOException {
         return of(handshake(CALLER, callers), handshake(CALLED, calleds), nonces, new Pipe(), new Pipe());
     }

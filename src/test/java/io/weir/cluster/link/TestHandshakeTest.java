@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class TestHandshakeTest {
 
     @Test
-    void a_test_handshake_with_version_1_completes_and_advertises_the_called_nodes_address() throws Exception {
+    void a_diagnostic_handshake_succeeds_against_protocol_version_1() throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
             server.setSoTimeout(30_000);
             var result = CompletableFuture.supplyAsync(() -> TestHandshake.to(

@@ -15,7 +15,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
 
-/** TCP proxies between nodes with different addresses. A cut wire delays its data until it is healed. */
+/**
+ * TCP proxies ("wires") between test nodes. To simulate a partition, a test can cut a wire, which then holds back its
+ * data until the test heals it.
+ */
 public final class Wires implements AutoCloseable {
 
     private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
@@ -97,7 +100,7 @@ public final class Wires implements AutoCloseable {
         return bytes.sum();
     }
 
-    /** The number of reads. With little traffic, each read is one TCP segment. */
+    /** Estimates the number of TCP segments by counting socket reads, which is accurate at low traffic. */
     public long segments() {
         return segments.sum();
     }

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Which revisions count as lost in a split. Revision N of the winning side is made at time N. */
+/**
+ * Tests which configuration revisions are reported as lost when the histories of two nodes have diverged. In these
+ * tests, revision N of the history that prevails is created at time N.
+ */
 class HistoryTest {
 
     private static Header revision(Optional<Header> parent, long time, String text, String... settles) {
@@ -44,7 +47,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_damaged_file_does_not_hide_a_later_split() {
+    void diverging_histories_are_detected_even_if_an_earlier_revision_file_is_damaged() {
         List<Header> chain = chain(5);
         Header other = revision(Optional.of(chain.get(2)), 9, "other");
 
@@ -62,7 +65,7 @@ class HistoryTest {
     }
 
     @Test
-    void client_lists_of_first_revisions_are_compared_only_until_a_second_revision_exists() {
+    void initial_revisions_with_different_access_lists_conflict_only_until_the_first_change() {
         Header plain = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
@@ -75,7 +78,7 @@ class HistoryTest {
     }
 
     @Test
-    void first_revisions_with_and_without_stored_lists_cause_no_split() {
+    void initial_revisions_do_not_conflict_if_only_one_embeds_its_access_lists() {
         for (String file : List.of("text\n", "text")) {
             for (long time : List.of(1L, 9L)) {
                 Header plain = revision(Optional.empty(), time, file);
@@ -104,7 +107,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_first_revision_with_another_text_is_reported_once() {
+    void a_conflicting_initial_revision_is_reported_only_once() {
         Header first = chain(1).getFirst();
         Header other = revision(Optional.empty(), 2, "other");
         History history = of(List.of(first, other));

@@ -53,7 +53,7 @@ class RevisionFilesTest {
     }
 
     @Test
-    void staged_damaged_and_later_format_files_are_ignored_but_kept() throws IOException {
+    void uncommitted_or_unreadable_revision_files_are_ignored_but_not_deleted() throws IOException {
         Revision first = Revision.parse(FORMAT_1);
         Revision second =
                 Revision.of(Optional.of(first.header()), first.header().origin(), 0, List.of(), "{:proxies [1]}");
@@ -71,9 +71,9 @@ class RevisionFilesTest {
         }
     }
 
-    /** The record is in format 1 as stored on disk, without the padding. */
+    /** The file "running" names the revision that last ran. This test writes it in format 1, without the padding. */
     @Test
-    void a_run_record_in_format_1_is_read() throws IOException {
+    void the_file_that_names_the_running_revision_can_be_read_in_format_1() throws IOException {
         Files.writeString(
                 state.resolve("running"),
                 "weir-running 1\n" + ID + " 0123456789abcdef db.example\n"
@@ -105,7 +105,7 @@ class RevisionFilesTest {
     }
 
     @Test
-    void only_a_rollback_works_on_a_full_disk_and_it_survives_a_reboot() throws IOException {
+    void a_rollback_is_stored_durably_even_if_the_disk_is_full() throws IOException {
         RevisionFiles files = open();
         Revision first = Revision.parse(FORMAT_1);
         Revision bad = after(first, "bad");

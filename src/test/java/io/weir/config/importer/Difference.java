@@ -33,7 +33,8 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
 
     private static Difference of(Effect effect, Directive about, Collection<Draft.Service> services) {
         Set<PortRange> ports = new HashSet<>();
-        // Read the ports from the directives first, because skipped listeners are not part of any service.
+        // Take the ports from the original bind and listen lines first. A listener that the import skipped has no
+        // imported service to take them from.
         tree(about)
                 .filter(line -> List.of("bind", "listen").contains(line.keyword()))
                 .flatMap(line -> line.from(1).stream().limit(2))

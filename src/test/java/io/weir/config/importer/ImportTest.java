@@ -15,8 +15,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * In the rows, ¶ ends a line. The first letter selects the surrounding file: H for HAProxy, N for nginx, K for a real
- * server of keepalived, V for its virtual server, and - for none.
+ * Tests the import of HAProxy, nginx and keepalived configurations.
+ *
+ * <p>In the test data, ¶ stands for a newline. The first character of each input selects a template to embed it in: H
+ * for HAProxy, N for nginx, K for a keepalived real_server, V for a keepalived virtual_server, and - for none.
  */
 class ImportTest {
 
@@ -256,7 +258,7 @@ class ImportTest {
             K weigth 3 => 'weight' may be meant
             V lb_algo balance => wlc applies
             """)
-    void a_harmless_difference_is_reported_without_breaking(String input, String cause) throws Exception {
+    void a_harmless_change_in_behavior_is_reported_as_non_breaking(String input, String cause) throws Exception {
         Import imported = imported(input);
 
         assertThat(imported.remarks()).anySatisfy(line -> assertThat(line).contains("differs: ", cause));
@@ -275,7 +277,7 @@ class ImportTest {
     }
 
     @Test
-    void a_remark_about_several_proxies_appears_once_with_their_lines() throws Exception {
+    void identical_import_warnings_are_merged_into_one_with_all_line_numbers() throws Exception {
         Import imported = imported("- "
                 + IntStream.rangeClosed(1, 14)
                         .mapToObj(port -> "listen s%d¶bind :%<d¶server a 10.0.0.1 check fastinter 1s¶".formatted(port))
@@ -316,7 +318,7 @@ class ImportTest {
     }
 
     @Test
-    void a_proxy_that_weir_would_refuse_becomes_a_comment_and_the_rest_stays() throws Exception {
+    void an_invalid_proxy_is_commented_out_while_the_other_proxies_are_imported() throws Exception {
         Import imported =
                 imported("- listen one\nbind :80\nserver a 10.0.0.1\nlisten two\nbind :80\nserver a 10.0.0.2");
 

@@ -112,7 +112,9 @@ class ImportedFilesTest {
         });
     }
 
-    /** The original programs use the first matching rule, whereas Weir uses the most specific prefix. */
+    /**
+     * The import must convert the rules, because HAProxy and nginx apply the first match and Weir the longest prefix.
+     */
     @Test
     void random_access_rules_admit_the_same_clients_after_import() {
         Seed.times(800, random -> {

@@ -35,7 +35,7 @@ public final class Imports {
         return of(Files.writeString(directory.resolve("in"), text));
     }
 
-    /** The errors that {@code weir check} finds in a text, by their lines. */
+    /** Returns the errors that {@code weir check} would report for a configuration, keyed by line number. */
     public static Map<Integer, String> errors(String text) {
         try {
             ConfigFile.parse(text, "");
@@ -50,7 +50,7 @@ public final class Imports {
         return ConfigFile.parse(imported.configuration(Map.of()), "imported");
     }
 
-    /** Weir's file without comments, on one line. */
+    /** Returns the generated Weir configuration as a single line without comments. */
     static String flat(Import imported) {
         return imported.configuration(Map.of())
                 .replaceAll("(?m)(?<=^|[ \\[]);; .*|; These.*", "")

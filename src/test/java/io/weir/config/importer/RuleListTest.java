@@ -31,7 +31,7 @@ class RuleListTest {
             .map(Cidr::parse)
             .toList();
 
-    /** A condition, and the equivalent predicate that uses no index. */
+    /** A rule condition, paired with a simple reference implementation that the test compares it with. */
     private record Pair(Condition condition, Predicate<Connection> plain) {}
 
     @Test

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code :hello-timeout-ms} and {@code :when-no-name}, from the file to the options of a listener. */
+/** Tests how the keys {@code :hello-timeout-ms} and {@code :when-no-name} are parsed and applied to a listener. */
 class HelloKeysTest {
 
     private static final String ROUTES =
@@ -72,7 +72,7 @@ class HelloKeysTest {
     }
 
     @Test
-    void an_explicit_default_is_not_written_and_is_not_a_change() {
+    void setting_a_key_to_its_default_value_equals_omitting_it() {
         Desired plain = file(ROUTES).desired();
         Desired explicit = file(ROUTES + ":when-no-name :default").desired();
         assertThat(ConfigText.compact(explicit)).doesNotContain("when-no-name", "hello-timeout-ms");

@@ -44,7 +44,7 @@ final class IneffectiveSettingsTest {
         :listen {:port 80 :address "192.0.2.80"} | 10.0.0.1:80
         :listen {:port 80}                       | 127.0.0.1:8000
         """)
-    void local_clients_that_are_all_served_get_no_warning(String keys, String target) {
+    void the_local_clients_option_causes_no_warning_if_all_local_clients_can_connect(String keys, String target) {
         String text =
                 "{:proxies [{:name \"p\" :local-clients true :default-target \"%s\" %s}]}".formatted(target, keys);
         assertThat(ConfigFile.read(text, "web.edn").warnings()).noneMatch(warning -> warning.contains("local-clients"));

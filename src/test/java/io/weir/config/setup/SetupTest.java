@@ -37,7 +37,7 @@ class SetupTest {
     @TempDir
     private Path directory;
 
-    /** The first load balancer of the manual's pair. */
+    /** The network of the first of the two load balancers in the manual's failover example. */
     private static class FirstHost implements Network {
         @Override
         public String hostName() {
@@ -136,7 +136,7 @@ class SetupTest {
     }
 
     @Test
-    void a_full_nat_pair_needs_a_floating_source_address_for_backends_on_another_interface() {
+    void a_full_nat_failover_pair_needs_a_source_address_if_backends_are_on_another_interface() {
         assertThatThrownBy(() -> Setup.of(fullNatPair("10.0.0.1:8443"), new FirstHost()))
                 .hasMessageEndingWith("with --source-address");
 
@@ -146,7 +146,7 @@ class SetupTest {
     }
 
     @Test
-    void direct_return_gets_a_tunnel_only_for_backends_behind_a_router_and_keeps_the_port() throws IOException {
+    void direct_server_return_uses_a_tunnel_only_for_backends_behind_a_router() throws IOException {
         Function<String, Setup> to = target -> Setup.of(
                 new SetupRequest(
                         "web",
@@ -266,7 +266,7 @@ class SetupTest {
     }
 
     @Test
-    void a_shared_setup_enables_revisions_adds_weir_vips_and_records_the_join_options() throws IOException {
+    void the_shared_option_sets_up_a_cluster_wide_configuration() throws IOException {
         Setup setup = Setup.of(request("192.0.2.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FirstHost())
                 .shared();
 
@@ -307,7 +307,7 @@ class SetupTest {
     }
 
     @Test
-    void the_service_adds_an_existing_address_only_if_an_earlier_setup_listed_it() {
+    void an_existing_address_is_managed_by_weir_only_if_an_earlier_setup_added_it() {
         Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))
@@ -315,7 +315,7 @@ class SetupTest {
     }
 
     @Test
-    void a_single_load_balancer_has_no_keepalived_and_must_have_the_VIP() throws IOException {
+    void a_single_load_balancer_gets_its_VIP_without_keepalived() throws IOException {
         Setup setup = Setup.of(
                 single(Protocol.UDP, List.of("53", "5000-5010"), "198.51.100.7", "10.0.0.1:53"), new FirstHost() {
                     @Override

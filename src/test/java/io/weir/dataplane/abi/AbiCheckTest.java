@@ -39,7 +39,7 @@ class AbiCheckTest {
             FlowCommandAbi.class,
             DiagnosisAbi.class);
 
-    /** Constants of these classes that are not values of an enum. */
+    /** The Java constants that have no counterpart in a C enum, and that the comparison therefore skips. */
     private static final Set<String> SIZES =
             Set.of("SHADOW_OWNERS", "PORTS_IN_WORD", "PORT_BITS", "NO_PROXY", "ANSWERED_UNPROVEN");
 
@@ -59,7 +59,7 @@ class AbiCheckTest {
     }
 
     @Test
-    void weir_abi_object_has_every_struct_and_enum_of_the_headers() {
+    void the_compiled_abi_object_contains_every_struct_and_enum_of_the_c_headers() {
         List<String> types = TYPE.matcher(source("abi/abi.h"))
                 .results()
                 .map(type -> type.group(1))
@@ -111,7 +111,7 @@ class AbiCheckTest {
                     .isEqualTo(bit);
         }
         numbers(type("io.weir.engine.plan.PortBits"), "PORT_", constants);
-        constants.keySet().removeAll(Set.of("PORT_LISTENER", "PORT_TARGET")); // both protocols
+        constants.keySet().removeAll(Set.of("PORT_LISTENER", "PORT_TARGET")); // TCP|UDP masks, not in the C enum
         Stream.of(FlowState.values()).forEach(state -> constants.put("FLOW_" + state, (long) state.ordinal()));
         Stream.of(Reason.values()).forEach(reason -> constants.put("REASON_" + reason, (long) reason.ordinal()));
         constants.put("REASON_COUNT", (long) Reason.values().length);
@@ -160,7 +160,7 @@ class AbiCheckTest {
     }
 
     @Test
-    void an_object_of_the_same_headers_does_not_differ() {
+    void a_bpf_object_built_from_unchanged_headers_passes_the_abi_check() {
         assertThat(differences(source("weir_abi.bpf.c"))).isEmpty();
     }
 
@@ -189,8 +189,8 @@ class AbiCheckTest {
     }
 
     /**
-     * Maps are pinned under this name. If it changes, an upgrade must copy the running version's maps instead of
-     * reusing them. Only a changed layout or a new enum constant justifies that.
+     * The ABI hash names the directory of the pinned maps. If the hash changes, an upgrade must copy the maps instead
+     * of reusing them. Change the hash only for a new struct layout or a new enum constant.
      */
     @Test
     void abi_hash_is_unchanged() {

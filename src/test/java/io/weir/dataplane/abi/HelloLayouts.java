@@ -1,6 +1,6 @@
 package io.weir.dataplane.abi;
 
-/** The structs of delayed binding that only tests read. */
+/** Layouts of the BPF structs that hold a connection while its TLS ClientHello is awaited. Only tests read them. */
 public final class HelloLayouts {
 
     public static final Layout HELLO = Layout.of("hello");

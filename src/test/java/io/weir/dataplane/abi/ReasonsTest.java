@@ -17,8 +17,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * A reason is defined by one line of {@code bpf/abi/reason.h}. These tests derive from that line what every other place
- * needs, and print the lines that are missing.
+ * Each line of {@code bpf/abi/reason.h} defines a reason why a packet is dropped or passed. These tests check that the
+ * Java enum, the manual and the dashboard list every reason, and print any missing lines.
  */
 class ReasonsTest {
 
@@ -26,7 +26,7 @@ class ReasonsTest {
             Pattern.compile("(?m)^\\tREASON_(\\w+) = \\d+,\\s*/\\* ([a-z ]+): (.*) \\*/$");
     private static final Path DASHBOARD = Path.of("src/main/resources/io/weir/admin/server/dashboard/reasons.js");
 
-    /** These drops are only counted afterwards. No step refuses a packet with them, so {@code is_drop()} never sees them. */
+    /** Drop reasons that are only counted, and never passed to the BPF function {@code is_drop()}. */
     private static final Set<String> NEVER_REFUSED = Set.of("REDIRECT_LOST", "REJECTED", "HELLO_REJECTED");
 
     private static List<Definition> definitions = List.of();
@@ -91,9 +91,12 @@ class ReasonsTest {
                 .isEmpty();
     }
 
-    /** The compiler evaluates {@code is_drop()}, and reports each call of an error function that it cannot remove. */
+    /**
+     * This check runs at compile time. For each reason, the generated C code calls a function with the "error"
+     * attribute if {@code is_drop()} is wrong. Compilation fails unless the optimizer removes all those calls.
+     */
     @Test
-    void data_path_drops_exactly_the_packets_of_reasons_with_that_verdict() {
+    void data_path_drops_a_packet_only_if_its_reason_is_declared_as_a_drop() {
         String checks = definitions.stream()
                 .filter(reason -> !NEVER_REFUSED.contains(reason.name()))
                 .map(reason -> """

@@ -44,9 +44,9 @@ class ModeChoiceTest {
                 .satisfies(chosen -> assertThat(chosen.why()).contains("no card of its own: loopback"));
     }
 
-    /** While a bond runs XDP, the kernel refuses new members that do not support it. */
+    /** An empty bond gets TC, because with XDP attached the kernel would refuse new members that lack XDP support. */
     @Test
-    void a_bond_gets_xdp_when_it_has_members() {
+    void auto_mode_chooses_xdp_for_a_bond_only_if_it_has_members() {
         NetworkLink bond = link(NetworkInterfaces.ARPHRD_ETHER, "bond", "");
         assertThat(ModeChoice.of(bond, XdpMode.AUTO, false).mode()).isEqualTo(XdpMode.TC);
         assertThat(ModeChoice.of(bond, XdpMode.AUTO, true).mode()).isEqualTo(XdpMode.NATIVE);
@@ -62,7 +62,7 @@ class ModeChoiceTest {
         "NATIVE, veth, '', weir_xdp_local",
         "GENERIC, '', pci, weir_xdp_generic",
     })
-    void xdp_program_depends_on_the_mode_and_the_kind_of_interface(
+    void the_xdp_program_is_chosen_by_attach_mode_and_interface_type(
             XdpMode mode, String kind, String bus, String program) {
         assertThat(ModeChoice.program(link(NetworkInterfaces.ARPHRD_ETHER, kind, bus), mode))
                 .isEqualTo(program);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class RouteMarksTest {
 
     @Test
-    void name_hash_stays_compatible_with_pinned_marks() {
+    void the_hash_of_an_sni_host_name_is_stable_across_versions() {
         MemorySegment key = ServiceAbi.SniKey.LAYOUT.allocate(Arena.ofAuto());
         key.setString(ServiceAbi.SniKey.NAME.offset(), "*.example.com");
 

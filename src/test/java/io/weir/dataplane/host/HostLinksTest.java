@@ -36,7 +36,7 @@ class HostLinksTest {
     private static final List<NetworkLink> ALL = List.of(CARD, MEMBER, OTHER_MEMBER, BOND, VLAN, VRRP, BRIDGE, PORT);
 
     @Test
-    void upper_devices_are_flagged_as_stacked_and_their_ports_are_not() {
+    void bonds_vlans_and_bridges_are_flagged_as_stacked_but_their_lower_devices_are_not() {
         HostLinks host = host(_ -> false);
         assertThat(ALL.stream().filter(host::isStacked)).containsExactly(BOND, VLAN, VRRP, BRIDGE);
         assertThat(host.flags(VLAN)).isEqualTo(LINK_STACKED);
@@ -99,7 +99,7 @@ class HostLinksTest {
         "virtio_net, true, true",
         "ice, true, true",
         "e1000e, true, false",
-        "veth, false, false", // until its other end runs XDP or GRO
+        "veth, false, false", // a veth accepts redirects only if its peer has XDP or GRO
         "tun, false, true",
         "802.1Q VLAN Support, true, false",
     })

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code weir detach} acts on the record as root, so invalid entries must be ignored. */
+/**
+ * Tests the file that records Weir's changes to the host, such as sysctls. {@code weir detach} reverts these changes as
+ * root, so it must ignore invalid entries.
+ */
 @KernelTest
 class HostRecordTest {
 

@@ -33,10 +33,10 @@ class PinDirectoryTest {
     }
 
     @Test
-    void prepare_makes_existing_maps_private_and_link_names_readable() throws IOException {
+    void prepare_makes_the_map_directory_private_and_the_link_directory_readable() throws IOException {
         Files.createDirectories(SET);
         Files.setPosixFilePermissions(ROOT, PosixFilePermissions.fromString("rwxr-xr-x"));
-        Files.setPosixFilePermissions(SET, PosixFilePermissions.fromString("rwxrwxrwx")); // without a umask
+        Files.setPosixFilePermissions(SET, PosixFilePermissions.fromString("rwxrwxrwx")); // as with umask 0
 
         new PinDirectory(ROOT).prepare();
 

@@ -61,7 +61,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void the_timer_of_expiry_is_taken_over_while_it_fires() {
+    void the_expiry_timer_can_be_restarted_by_another_program_while_it_runs() {
         try (BpfObjects first = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
                 BpfObjects second = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), first.maps())) {
             for (int i = 0; i < 1000; i++) {

@@ -18,7 +18,7 @@ class ExpiryTimerTest {
     private int attempts;
 
     @Test
-    void a_timer_that_starts_is_armed_once() {
+    void a_successful_timer_start_is_not_retried() {
         start();
         assertThat(attempts).isEqualTo(1);
         assertThat(pauses).isEmpty();

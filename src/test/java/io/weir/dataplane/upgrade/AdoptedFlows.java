@@ -41,7 +41,7 @@ public final class AdoptedFlows {
                 EarlierFlow.Translation.NONE);
     }
 
-    /** @param set the directory of the pinned maps */
+    /** Inserts flows into the flow table that is pinned in the directory {@code set}. */
     public static void put(Path set, List<EarlierFlow> flows) {
         Map<String, BpfMap> maps = MapSets.open(set);
         try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1), maps);

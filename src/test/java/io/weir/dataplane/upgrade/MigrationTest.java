@@ -67,7 +67,7 @@ class MigrationTest {
     }
 
     @Test
-    void current_and_second_release_layouts_are_known_and_an_unknown_field_is_not() {
+    void current_and_released_flow_layouts_are_recognized_but_unknown_layouts_are_not() {
         assertThat(RecordedFlows.isKnown(FlowAbi.Flow.LAYOUT)).isTrue();
         assertThat(RecordedFlows.isKnown(releasedRecord("scales"))).isTrue();
         assertThat(RecordedFlows.isKnown(releasedRecord("pad"))).isTrue();
@@ -113,7 +113,7 @@ class MigrationTest {
     }
 
     @Test
-    void a_table_that_stays_in_use_is_not_copied_into_itself() {
+    void a_flow_table_that_the_new_version_reuses_is_not_copied() {
         try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1), Map.of());
                 FlowCommands commands = new FlowCommands(objects)) {
             long now = commands.now();

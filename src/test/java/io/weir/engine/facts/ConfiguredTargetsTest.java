@@ -23,7 +23,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Parses proxies as "NAME TARGETS / TARGETS OF A ROUTE / …", separated by "; ". A target is the last octet of its address. */
+/**
+ * In these tests, a configuration is a list of proxies separated by "; ". Each proxy is written as "NAME
+ * DEFAULT-TARGETS / ROUTE-TARGETS / …", and each target as the last octet of its address.
+ */
 class ConfiguredTargetsTest {
 
     @ParameterizedTest(name = "{0} → {1}: {2} left")
@@ -56,7 +59,7 @@ class ConfiguredTargetsTest {
         return endpoint.address().low() & 255;
     }
 
-    /** Reuses the objects of parts with unchanged text, as a command does. */
+    /** Parses a configuration. Unchanged parts reuse the objects in {@code before}, as they do after an API call. */
     private static Desired desired(String text, Desired before) {
         return new Desired(
                 Arrays.stream(text.strip().split("; "))

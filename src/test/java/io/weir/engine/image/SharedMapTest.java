@@ -26,7 +26,7 @@ class SharedMapTest {
     }
 
     @Test
-    void the_unshared_pieces_contain_every_difference() {
+    void the_difference_of_two_maps_contains_every_changed_entry() {
         SharedMap<Integer, String> before = SharedMap.empty();
         for (int round = 0; round < 200; round++) {
             SharedMap<Integer, String> after = changed(before, new HashMap<>());
@@ -52,7 +52,7 @@ class SharedMapTest {
     }
 
     @Test
-    void one_change_in_ten_thousand_entries_shares_nearly_all_pieces() {
+    void changing_one_of_ten_thousand_entries_copies_fewer_than_a_hundred() {
         Map<Integer, String> all = new HashMap<>();
         for (int i = 0; i < 10_000; i++) {
             all.put(i, "same");

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which of two primary targets and two backups get connections. */
+/** Tests failover to backup targets, using two primary targets and two backups. */
 class BackupsTest {
 
     private static final String TARGETS =
@@ -26,7 +26,10 @@ class BackupsTest {
 
     private final Rig rig = new Rig();
 
-    /** In the events, -1 is a failure of the first target, +1 its recovery, d1 its drain and u1 the undrain. */
+    /**
+     * The columns are the proxy options, the events, and the targets that get connections afterwards. For target 1, the
+     * event -1 is a failure, +1 a recovery, d1 a drain and u1 an undrain.
+     */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
                                               | +1                | 12
@@ -67,7 +70,7 @@ class BackupsTest {
     }
 
     @Test
-    void a_group_stays_on_its_backup_even_if_another_route_uses_the_recovered_primary() {
+    void without_failback_a_route_keeps_its_backup_even_if_another_route_uses_the_primary() {
         apply(
                 ":failback false :default-target [\"10.0.0.1:80\" {:ip \"10.0.0.3\" :port 80 :backup true}] :source-routes [{:source \"10.9.0.0/16\" :target \"10.0.0.1:80\"}]");
         happen("-1");

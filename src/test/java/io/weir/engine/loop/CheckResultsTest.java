@@ -41,7 +41,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how check results select targets. New targets wait for a check, and local results beat those of peers. */
+/**
+ * Tests how health check results decide which targets get connections. A new target must pass a check first, and this
+ * node's own results take precedence over those that peers report.
+ */
 class CheckResultsTest {
 
     private static final NodeId SELF = new NodeId("lb-1");
@@ -91,7 +94,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void without_a_healthy_target_the_unchecked_ones_serve_before_those_that_have_failed() {
+    void unchecked_targets_are_preferred_to_failed_targets_if_none_is_healthy() {
         rig.apply(CHECKED, "web: eth0 80" + THREE);
         assertThat(weights()).containsExactly(40, 40, 20);
 
@@ -101,7 +104,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_rejecting_proxy_never_uses_an_unchecked_target_even_if_peers_report_it_healthy() {
+    void a_proxy_in_reject_mode_waits_for_a_local_check_even_if_peers_report_a_healthy_target() {
         rig.apply(CHECKED, "web: eth0 80 reject" + TWO);
         assertThat(weights()).containsExactly(0, 0);
 
@@ -114,7 +117,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_target_without_a_check_and_one_that_is_forced_up_serve_at_once() {
+    void a_new_target_gets_connections_at_once_if_it_has_no_check_or_is_forced_healthy() {
         HealthCheck like = HealthCheck.DEFAULT;
         HealthCheck none = new HealthCheck(
                 HealthCheck.Type.NONE,
@@ -137,7 +140,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void enabling_checks_keeps_existing_targets_and_disabling_them_admits_unchecked_ones() {
+    void enabling_health_checks_holds_back_only_new_targets() {
         rig.apply("web: eth0 80 reject" + TWO);
         rig.apply(CHECKED, "web: eth0 80 reject" + THREE);
         assertThat(weights()).containsExactly(50, 50, 0);
@@ -148,7 +151,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void the_notice_of_a_peers_failure_names_the_peer() throws InterruptedException {
+    void the_event_for_a_target_failure_names_the_peer_that_reported_it() throws InterruptedException {
         healthy("web: eth0 80" + TWO);
         try (Subscription<Notice> notices = rig.engine.subscribe(8)) {
             reported(1, false, 1);
@@ -159,7 +162,7 @@ class CheckResultsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " reject"})
-    void a_group_without_a_healthy_target_is_reported_as_a_target_fault_or_a_host_fault(String whenNone) {
+    void the_alert_for_no_healthy_targets_distinguishes_failed_targets_from_missing_routes(String whenNone) {
         healthy("web: eth0 80" + whenNone + TWO);
         foundNoRoute(1);
         assertThat(emptyGroups()).isEmpty();
@@ -177,7 +180,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_peers_failure_report_counts_until_a_local_check_passes_and_causes_no_slow_start() {
+    void a_passed_local_check_overrides_a_failure_reported_by_a_peer_without_slow_start() {
         healthy("web: eth0 80" + TWO);
 
         reported(1, false, 1);
@@ -188,13 +191,13 @@ class CheckResultsTest {
         found(1, Status.HEALTHY, "");
         assertThat(weights()).containsExactly(50, 50);
 
-        reported(1, false, 1); // the cluster repeats its facts
+        reported(1, false, 1); // the peer resends its old report
         assertThat(weights()).containsExactly(50, 50);
         assertThat(rig.engine.state().checks().isUndisputed(target(1))).isFalse();
     }
 
     @Test
-    void a_local_failure_overrides_a_peers_healthy_report_and_ends_with_a_slow_start() {
+    void a_failed_local_check_overrides_a_healthy_report_from_a_peer() {
         healthy("web: eth0 80" + TWO);
         reported(1, false, 1);
         found(1, Status.UNHEALTHY, "connection refused");
@@ -207,7 +210,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void peer_reports_alone_never_remove_the_last_targets_of_a_rejecting_proxy() {
+    void failure_reports_from_peers_alone_never_make_a_proxy_reject_all_connections() {
         healthy("web: eth0 80 reject" + TWO);
 
         reported(1, false, 1);
@@ -232,7 +235,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void an_open_circuit_is_shared_if_connections_opened_it_but_not_if_checks_did() {
+    void a_circuit_breaker_trip_is_sent_to_peers_only_if_client_connections_caused_it() {
         withBreaker();
 
         rig.tell(new Event.ChecksFailed(Map.of(target(1), 5L)));
@@ -270,7 +273,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_restored_state_is_applied_before_a_configuration_that_arrives_in_the_same_iteration() {
+    void restored_target_state_is_applied_before_a_simultaneous_configuration_change() {
         Engine[] engine = new Engine[1];
         Dataplane interrupted = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Facts of peers have the same effect as this node's own, but are not forwarded. This node's own facts are sent to the
- * peers.
+ * Tests target state (health, drains and circuit breakers) in a cluster. State received from a peer has the same effect
+ * as local state, but only local state is sent to the peers.
  */
 class ClusterUpdateTest {
 
@@ -47,7 +47,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_failure_reported_by_a_peer_removes_the_weight_and_names_the_peer() {
+    void a_target_loses_its_weight_when_a_peer_reports_it_as_failed() {
         rig.tell(health(false, "connection refused", at(1, PEER)));
 
         assertThat(weight()).isZero();
@@ -59,7 +59,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void an_operators_broadcast_overrides_local_checks_until_the_cluster_replaces_it() {
+    void a_manually_broadcast_failure_overrides_local_checks_until_a_newer_report_arrives() {
         rig.tell(update(
                 Map.of(TARGET, new SharedFact.Health(false, "its disk", at(1, PEER)).saidByHand()),
                 Map.of(),
@@ -75,7 +75,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void without_a_peer_report_a_local_result_applies_at_once() {
+    void a_local_check_result_applies_at_once_if_no_peer_has_reported_on_the_target() {
         rig.tell(new Event.HealthChanged(Map.of(TARGET, Optional.of(new Checked(Status.UNHEALTHY, "timeout")))));
 
         assertThat(weight()).isZero();
@@ -84,7 +84,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_peers_drain_and_undrain_apply_here() {
+    void a_drain_or_undrain_on_a_peer_also_applies_on_this_node() {
         rig.flows.put(1, 7L);
         rig.flows.put(2, 7L);
         rig.tell(drain(at(1, PEER), Optional.empty()));
@@ -142,7 +142,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void disabling_sharing_discards_the_peers_facts_and_keeps_local_ones() {
+    void disabling_state_sharing_discards_only_the_target_state_received_from_peers() {
         rig.tell(drain(at(1, PEER), Optional.empty()));
         rig.tell(new ClusterUpdate(
                 SELF,
@@ -168,7 +168,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void disabling_sharing_discards_earlier_queued_updates_but_not_later_ones() {
+    void disabling_state_sharing_discards_only_the_peer_updates_queued_before_it() {
         rig.engine.tell(drain(at(1, PEER), Optional.empty()));
         rig.engine.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         rig.tell(new ClusterUpdate(
@@ -202,7 +202,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void counts_of_an_earlier_drain_do_not_complete_the_current_one() {
+    void connection_counts_from_an_earlier_drain_do_not_complete_the_current_drain() {
         rig.tell(draining(Set.of(PEER)));
         rig.tell(drain(at(1, PEER), Optional.empty()));
         rig.tell(drain(at(2, PEER), Optional.of(at(1, PEER))));
@@ -248,7 +248,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void removing_a_target_sends_no_decision_about_its_drain_or_circuit() {
+    void removing_a_target_sends_no_drain_or_circuit_breaker_update_to_peers() {
         rig.submit(new Event.ForceCircuit(Optional.empty(), ENDPOINT, CircuitAction.OPEN));
         rig.submit(new Event.StartDrain(Optional.empty(), ENDPOINT, Optional.empty()));
         rig.decisions.clear();
@@ -258,7 +258,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_repeated_fact_applies_again_after_its_target_is_removed_and_added() {
+    void a_drain_resent_by_a_peer_applies_to_a_target_that_was_removed_and_added_again() {
         rig.tell(drain(at(1, PEER), Optional.empty()));
         rig.apply("web: eth0 80 -> 10.0.0.2:8080*100");
         rig.apply("web: eth0 80 -> 10.0.0.1:8080*50 10.0.0.2:8080*50");
@@ -269,7 +269,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void facts_about_unconfigured_targets_are_ignored() {
+    void peer_updates_about_unconfigured_targets_are_ignored() {
         ProxyTarget unknown = new ProxyTarget("api", ENDPOINT);
         rig.tell(update(
                 Map.of(), Map.of(), Map.of(unknown, new SharedFact.Drain(at(1, PEER), TIMEOUT, Optional.empty()))));

@@ -57,7 +57,7 @@ class ConvergenceTest {
     }
 
     @Test
-    void a_restart_writes_nothing() {
+    void a_restart_writes_nothing_to_the_data_path() {
         Seed.times(100, random -> {
             History history = settled(random, 40, false);
             history.rig.dataplane.takeWrites();
@@ -70,7 +70,7 @@ class ConvergenceTest {
     }
 
     @Test
-    void applying_a_diff_gives_the_image_and_leaves_no_diff() {
+    void applying_the_computed_writes_brings_the_data_path_to_the_desired_state() {
         Seed.times(100, ConvergenceTest::diffLeadsThere);
     }
 
@@ -119,8 +119,8 @@ class ConvergenceTest {
     }
 
     /**
-     * A random history in which each number selects one event. It computes the allowed targets independently of the
-     * engine.
+     * Applies random events to an engine. As a reference, it independently computes the targets that a connection may
+     * be sent to.
      */
     private static final class History {
         private final Rig rig = new Rig();
@@ -261,7 +261,7 @@ class ConvergenceTest {
             return new SniRoute("ab*".charAt(random.nextInt(3)) + ".example.com", group(random), random.nextBoolean());
         }
 
-        /** Runs {@code undo} if the command had no effect: it was refused, or the data path could not be read. */
+        /** Submits a command, and runs {@code undo} if it was refused or the data path could not be read. */
         private void submit(Event.Command command, Runnable undo) {
             boolean unreadable = rig.dataplane.unreadable;
             long generation = rig.engine.snapshot().generation();
@@ -298,7 +298,7 @@ class ConvergenceTest {
             rig.dataplane.lies = write -> false;
             rig.dataplane.unreadable = false;
             rig.pass(11_000);
-            // Sends the configuration again, as an operator would after commands were refused.
+            // Some commands may have been refused, so apply the whole configuration again.
             rig.submit(new Event.Apply(desired()));
         }
 
@@ -384,8 +384,8 @@ class ConvergenceTest {
         }
 
         /**
-         * A listener's key regardless of protocol. Routes are per proxy, so a protocol about to be removed may use new
-         * routes.
+         * Returns the listener's key with the protocol ignored. TCP and UDP share a proxy's routes, so a listener that
+         * is about to be removed may briefly use the new routes.
          */
         private static ServiceKey place(ServiceKey key) {
             return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), Protocol.TCP);

@@ -60,7 +60,7 @@ class EngineTest {
     }
 
     @Test
-    void a_full_mailbox_refuses_commands_but_accepts_facts() {
+    void a_full_engine_queue_refuses_commands_but_accepts_interface_updates() {
         List<CompletableFuture<Snapshot>> answers = new ArrayList<>();
         for (int i = 0; i <= Mailbox.CAPACITY; i++) {
             answers.add(rig.engine.submit(new RemoveProxy("nobody")));
@@ -74,7 +74,7 @@ class EngineTest {
         assertThat(answers).noneMatch(CompletableFuture::isDone);
 
         while (rig.engine.runOnce(rig.now) > 0) {
-            // each iteration takes one batch
+            // Each iteration processes one batch of commands, so loop until the queue is empty.
         }
         assertThat(answers).allMatch(CompletableFuture::isCompletedExceptionally);
     }
@@ -117,7 +117,7 @@ class EngineTest {
         assertThat(rig.engine.snapshot().synchronised()).isTrue();
     }
 
-    /** 17 groups of 1,024 targets, all different: more than the target map holds. */
+    /** Returns a proxy with 17 routes of 1,024 distinct targets each, which exceeds the size of the target map. */
     private static io.weir.model.Proxy tooLarge() {
         StringBuilder text = new StringBuilder("large: eth0 8000 tcp -> 10.1.0.1:80");
         for (int route = 0; route < 17; route++) {
@@ -136,7 +136,7 @@ class EngineTest {
     }
 
     @Test
-    void when_half_of_the_slots_are_taken_tables_are_made_smaller() {
+    void new_lookup_tables_are_smaller_once_the_slot_array_is_half_full() {
         rig.links("eth0=2");
         String[] proxies = new String[520];
         for (int i = 0; i < proxies.length; i++) {
@@ -179,7 +179,7 @@ class EngineTest {
     }
 
     @Test
-    void a_hook_attached_despite_an_error_is_detached_when_no_longer_needed() {
+    void a_program_is_detached_later_even_if_its_attach_call_reported_an_error() {
         rig.links("eth0=2 eth1=3");
         rig.apply(WEB);
         rig.dataplane.lies = write -> write instanceof Write.Attach;
@@ -267,7 +267,7 @@ class EngineTest {
     }
 
     @Test
-    void removing_one_route_reuses_the_plans_of_the_others() {
+    void removing_one_route_does_not_recompute_the_other_routes() {
         rig.links("eth0=2");
         rig.apply(WEB + "; 10.1.0.0/16 -> 10.0.0.3:80; 10.2.0.0/16 -> 10.0.0.4:80; 10.3.0.0/16 -> 10.0.0.5:80");
         Snapshot.ProxyStatus before = rig.engine.snapshot().proxy("web").orElseThrow();

@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The engine without planning and writing. It makes the same decisions a thousand times as fast. */
+/**
+ * A lightweight engine for simulations. It makes the same decisions about targets as the real engine, but does not
+ * compute or write BPF map contents, so it is a thousand times faster.
+ */
 public final class FoldingNode {
 
     private final Mailbox mailbox = new Mailbox();
@@ -35,9 +38,9 @@ public final class FoldingNode {
     }
 
     /**
-     * Runs one iteration, in the same order as the engine.
+     * Runs one iteration of the event loop, processing its inputs in the same order as the real engine.
      *
-     * @param connections the connections of all targets; empty if no count is due
+     * @param connections the connection count of each target, or empty if this iteration does not count connections
      */
     public void turn(List<Command> commands, Optional<Map<ProxyTarget, Long>> connections, long now) {
         List<Fact> facts = new ArrayList<>(mailbox.takeFacts());
@@ -54,7 +57,7 @@ public final class FoldingNode {
             try {
                 fold(command, now);
             } catch (RefusedException _) {
-                continue; // the operator's command was too late
+                continue; // the state changed after the command was queued, so the command no longer applies
             }
         }
         state = state.at(now);

@@ -24,9 +24,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Proxies in one line: {@code web: eth0,eth1 10.9.0.1 80 tcp,udp persistent -> 10.0.0.1:8080*50 10.0.0.2:8080*50;
- * 192.168.0.0/16 -> 10.0.0.9:80}. VIP, protocols (both) and {@code persistent} may be missing; there may be {@code reject}. Several
- * ports are {@code 443,10000-10100}, and a target without a port is {@code 10.0.0.1:any}. An SNI route is {@code sni a.example -> …}.
+ * Parses a one-line notation for proxies, for example {@code web: eth0,eth1 10.9.0.1 80 tcp,udp persistent ->
+ * 10.0.0.1:8080*50 10.0.0.2:8080*50; 192.168.0.0/16 -> 10.0.0.9:80}.
+ *
+ * <p>The VIP, the protocols (default: both) and the words {@code persistent} and {@code reject} are optional. Write
+ * several ports as {@code 443,10000-10100}, a target without a port as {@code 10.0.0.1:any}, and an SNI route as {@code
+ * sni a.example -> …}.
  */
 final class ProxyText {
 

@@ -63,7 +63,7 @@ class ReplaceTest {
 
         assertThat(replace(OTHER_WEB, DNS)).isCompletedWithValueMatching(Snapshot::synchronised);
 
-        // The writes: the new target, a new table beside those in use, and the switch of the group.
+        // Expect three writes: add the target, write a new lookup table, and point the target group at that table.
         assertThat(rig.dataplane.takeWrites())
                 .extracting(WriteText::of)
                 .containsExactly(
@@ -170,7 +170,7 @@ class ReplaceTest {
     }
 
     @Test
-    void a_missing_interface_is_refused_only_if_it_was_not_configured_before() {
+    void a_reload_refuses_a_missing_interface_only_if_it_is_newly_configured() {
         assertThat(replace("web: eth00 80 tcp -> 10.0.0.1:80").exceptionNow())
                 .hasMessageContaining("'web' cannot listen on eth00: there is no interface of this name");
         assertThat(rig.dataplane.takeWrites()).isEmpty();
@@ -203,7 +203,7 @@ class ReplaceTest {
     }
 
     @Test
-    void a_rollback_keeps_the_other_commands_of_the_same_iteration() {
+    void rolling_back_a_failed_reload_keeps_the_other_commands_of_its_batch() {
         rig.dataplane.refuses = write -> write instanceof Write.Attach;
         CompletableFuture<Snapshot> first =
                 rig.engine.submit(new AddProxy(ProxyText.proxy("a: eth0 82 -> 10.0.0.5:1")));
@@ -230,7 +230,7 @@ class ReplaceTest {
 
         Conditions conditions = rig.engine.snapshot().conditions();
         assertThat(conditions.isDrained(DRAINED)).isTrue();
-        assertThat(conditions.forced()).isEmpty(); // the overridden target's proxy was removed
+        assertThat(conditions.forced()).isEmpty(); // the health override was removed with the proxy "dns"
         assertThat(rig.engine.snapshot().proxy("web").orElseThrow().targets())
                 .extracting(Snapshot.TargetStatus::weight)
                 .containsExactly(100, 0);

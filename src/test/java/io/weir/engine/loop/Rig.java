@@ -30,7 +30,7 @@ final class Rig {
     final Map<Integer, Long> flows = new HashMap<>();
     final Map<String, Long> flowsByProxy = new HashMap<>();
 
-    /** When the oldest flow of each proxy began, by the proxy's number. */
+    /** Maps each proxy's number to the start time of its oldest flow. */
     final Map<Integer, Long> flowsSince = new HashMap<>();
 
     final Map<Integer, Tally> tallies = new HashMap<>();
@@ -60,7 +60,7 @@ final class Rig {
         return new Engine(dataplane, new Flows(), this::tallies, () -> now, outbox);
     }
 
-    /** Flow counts from {@code flowsByProxy}, or else from {@code flows}. */
+    /** Reports the flow counts that the test has put into {@code flowsByProxy}, falling back to {@code flows}. */
     private final class Flows implements ActiveFlows {
 
         @Override

@@ -122,7 +122,7 @@ class ScenarioTest {
                 case "flows" -> rig.flows.put(Integer.valueOf(first(rest)), Long.valueOf(after(rest)));
                 case "refuse" ->
                     rig.dataplane.refuses = write -> WriteText.of(write).startsWith(rest) && !rest.isBlank();
-                case "empty" -> rig.dataplane.emptyGroups = true; // a group can lose all targets
+                case "empty" -> rig.dataplane.emptyGroups = true; // lets the fake accept a group without targets
                 case "restart" -> rig.restart();
                 case "hooks" ->
                     rig.engine

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * With persistence, the client's address alone chooses a slot. So two groups send a client to the same host if they
- * have the same hosts in the same slots.
+ * Tests session persistence, where the hash of the client's address selects a slot in a target group's lookup table.
+ * Two groups therefore send a client to the same host if their tables list the same hosts in the same order.
  */
 class SessionPersistenceTest {
 
@@ -71,7 +71,7 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void targets_of_both_families_serve_only_while_a_tunnel_is_configured() {
+    void direct_server_return_mixes_ipv4_and_ipv6_targets_only_with_a_tunnel() {
         Proxy direct = ProxyText.proxy("https: eth0 10.9.0.2 443 persistent -> 10.0.0.1:443*50 [2001:db8::1]:443*50")
                 .with(ProxyOption.MODE, Mode.DSR);
         apply(direct);
@@ -85,7 +85,7 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void least_connections_moves_no_client_of_a_persistent_route_that_shares_the_default_group() {
+    void least_connections_does_not_change_the_lookup_table_of_a_persistent_route() {
         applySharedGroup();
         List<String> ofRoute = hostsOfRoute();
         rig.apply("web: eth0 80 tcp persistent -> 10.0.0.1:80*50 10.0.0.2:80*50");

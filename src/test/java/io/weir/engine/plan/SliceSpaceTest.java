@@ -10,7 +10,7 @@ class SliceSpaceTest {
     private final SliceSpace space = new SliceSpace();
 
     @Test
-    void the_first_gap_that_is_wide_enough_is_taken() {
+    void an_allocation_uses_the_first_gap_that_is_large_enough() {
         space.take(new Slice(0, 10));
         space.take(new Slice(15, 10));
 
@@ -19,7 +19,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void overlapping_and_adjacent_slices_leave_no_gap() {
+    void no_free_space_is_found_between_overlapping_or_adjacent_allocations() {
         space.take(new Slice(0, 10));
         space.take(new Slice(20, 10));
         space.take(new Slice(5, 15));
@@ -29,7 +29,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void large_tables_leave_room_for_small_ones() {
+    void the_largest_allowed_table_shrinks_as_the_array_fills_up() {
         space.take(new Slice(0, SliceSpace.CAPACITY / 2));
 
         assertThat(space.allows(4099)).isFalse();
@@ -42,7 +42,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void a_full_array_refuses_tables() {
+    void no_table_can_be_allocated_in_a_full_array() {
         space.take(new Slice(0, SliceSpace.CAPACITY - 1));
 
         assertThat(space.allows(251)).isFalse();

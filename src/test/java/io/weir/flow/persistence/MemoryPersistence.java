@@ -23,7 +23,7 @@ public final class MemoryPersistence implements PersistenceTable {
         this.clock = clock;
     }
 
-    /** Records a client's connection. */
+    /** Stores the server that a client is bound to, as the data path does when the client connects. */
     public synchronized void enter(PersistenceEntry.Key key, Endpoint server, Duration timeout) {
         put(new PersistenceEntry(key, Optional.of(server), Duration.ZERO, timeout), clock.getAsLong());
     }

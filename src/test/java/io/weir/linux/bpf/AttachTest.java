@@ -178,7 +178,7 @@ class AttachTest {
     }
 
     @Test
-    void close_succeeds_after_the_waiter_has_released_the_descriptors() throws Exception {
+    void closing_the_network_change_listener_succeeds_after_its_descriptors_were_released() throws Exception {
         NetworkChanges changes = inside(NetworkChanges::new);
         changes.release();
         changes.close();

@@ -201,7 +201,7 @@ class LibbpfTest {
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram second = object.program("second").loaded();
                 BpfMap calls = object.map("calls").loaded()) {
-            // A tail call needs programs of the same type, and the frags flag must match.
+            // All programs in a tail call map must agree on BPF_F_XDP_HAS_FRAGS, and only one of these two has it.
             assertThatThrownBy(() -> second.putInto(calls, 0)).hasMessageContaining("EINVAL");
             first.putInto(calls, 0);
             assertThat(TestRun.packet(new byte[64]).on(first).action()).isEqualTo(3);
@@ -209,7 +209,7 @@ class LibbpfTest {
     }
 
     @Test
-    void the_frags_flag_can_be_left_out() {
+    void the_frags_flag_of_an_xdp_program_can_be_removed_before_loading() {
         object.close();
         object = BpfObject.open("fixture", BpfObject.withoutFragments(elf));
         object.load();

@@ -23,7 +23,7 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
     /** The flag that transmits the packet {@code repeat} times. XDP only. */
     public static final int LIVE_FRAMES = 2;
 
-    // struct bpf_test_run_opts
+    // The size and field offsets of struct bpf_test_run_opts.
     private static final int OPTIONS_BYTES = 80;
     private static final int DATA_IN = 8;
     private static final int DATA_OUT = 16;
@@ -38,7 +38,7 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
     private static final int DURATION = 64;
     private static final int FLAGS = 68;
 
-    // struct xdp_md and struct __sk_buff
+    // Sizes and field offsets of struct xdp_md and struct __sk_buff.
     private static final int XDP_BYTES = 24;
     private static final int XDP_DATA_END = 4;
     private static final int XDP_INGRESS = 12;
@@ -46,7 +46,7 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
     private static final int SKB_INGRESS = 36;
     private static final int SKB_INTERFACE = 40;
 
-    /** Extra room, because a program may enlarge the packet. No header that it could add is larger than 256 bytes. */
+    /** Extra bytes in the output buffer, because a program may add headers of up to 256 bytes to the packet. */
     private static final int GROWTH = 256;
 
     private static final NativeFunction RUN = NativeFunction.libbpfInt("bpf_prog_test_run_opts", JAVA_INT, ADDRESS);
@@ -59,29 +59,29 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
      */
     public record Result(int action, byte[] packet, byte[] context, int nanos) {}
 
-    /** A packet without an interface. */
+    /** Creates a test run for a packet, without a context struct and therefore without an ingress interface. */
     public static TestRun packet(byte[] packet) {
         return new TestRun(packet, new byte[0], packet.length + GROWTH, 1, 0);
     }
 
     /**
-     * A packet for an XDP program that arrives on an interface of this namespace. The kernel requires an interface
-     * whose driver runs XDP. A veth device does so if it has another XDP program, or GRO.
+     * Creates an XDP test run for a packet that arrives on the given interface. The kernel accepts only an interface
+     * with an XDP receive queue. A veth has that queue if an XDP program is attached or GRO is enabled.
      */
     public static TestRun xdp(byte[] packet, int interfaceIndex) {
         return packet(packet).withContext(struct(XDP_BYTES, XDP_DATA_END, packet.length, XDP_INGRESS, interfaceIndex));
     }
 
     /**
-     * A packet for a TC program on an interface of this namespace.
+     * Creates a TC test run for a packet on the given interface.
      *
-     * @param arrival index of the interface that it arrived on; 0 if there is none
+     * @param arrival the index of the packet's ingress interface, or 0 for none
      */
     public static TestRun skb(byte[] packet, int interfaceIndex, int arrival) {
         return packet(packet).withContext(struct(SKB_BYTES, SKB_INTERFACE, interfaceIndex, SKB_INGRESS, arrival));
     }
 
-    /** A {@code SEC("syscall")} program. */
+    /** Creates a test run for a {@code SEC("syscall")} program, which takes no packet. */
     public static TestRun syscall() {
         return new TestRun(new byte[0], new byte[0], 0, 0, 0);
     }
@@ -103,7 +103,7 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
             MemorySegment out = arena.allocate(Math.max(1, room));
-            // With live frames and syscall programs, the kernel returns no context.
+            // Request the output context only where the kernel provides one: not for live frames or syscall programs.
             boolean contextOut = context.length > 0 && room > 0;
             MemorySegment contextResult = arena.allocate(Math.max(1, context.length), 8);
             options.set(JAVA_LONG, 0, OPTIONS_BYTES);

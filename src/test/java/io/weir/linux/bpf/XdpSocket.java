@@ -36,27 +36,27 @@ public final class XdpSocket implements AutoCloseable {
     private static final long TX_RING_PAGE = 0x80000000L;
     private static final long COMPLETION_RING_PAGE = 0x180000000L;
 
-    // struct xdp_umem_reg
+    // The size and field offsets of struct xdp_umem_reg.
     private static final int MEMORY_BYTES = 32;
     private static final int MEMORY_LENGTH = 8;
     private static final int MEMORY_CHUNK = 16;
 
-    // struct sockaddr_xdp
+    // The size and field offsets of struct sockaddr_xdp.
     private static final int ADDRESS_BYTES = 16;
     private static final int ADDRESS_FLAGS = 2;
     private static final int ADDRESS_INTERFACE = 4;
 
-    // struct xdp_mmap_offsets
+    // The size of struct xdp_mmap_offsets, and the offsets of its TX ring and completion ring members.
     private static final int OFFSETS_BYTES = 128;
     private static final int SENT = 32;
     private static final int COMPLETED = 96;
 
-    // struct xdp_ring_offset
+    // The field offsets of struct xdp_ring_offset.
     static final int PRODUCER = 0;
     static final int CONSUMER = 8;
     static final int DESCRIPTORS = 16;
 
-    // struct xdp_desc
+    // The size and field offsets of struct xdp_desc.
     private static final int DESCRIPTOR_BYTES = 16;
     private static final int DESCRIPTOR_LENGTH = 8;
 
@@ -152,11 +152,7 @@ public final class XdpSocket implements AutoCloseable {
                 "binding an AF_XDP socket to interface " + interfaceIndex, socket.number(), address, ADDRESS_BYTES);
     }
 
-    /**
-     * Passes frames to the kernel, as many as it has room for, and lets it send them.
-     *
-     * @return the number of passed frames
-     */
+    /** Queues up to {@code frames} frames in the TX ring and starts sending. Returns how many fit into the ring. */
     public int send(int frames) {
         int more = Math.min(frames, ENTRIES - underway());
         handed += more;
@@ -169,7 +165,7 @@ public final class XdpSocket implements AutoCloseable {
         return more;
     }
 
-    /** Frames that were passed to the kernel, and not received or dropped yet. */
+    /** Empties the completion ring, and returns the number of queued frames that the kernel has not completed yet. */
     public int underway() {
         int done = (int) INT.getAcquire(completed, 0L);
         INT.setRelease(released, 0L, done);

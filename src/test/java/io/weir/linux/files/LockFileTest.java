@@ -51,7 +51,7 @@ class LockFileTest {
         others.forEach(Process::destroyForcibly);
     }
 
-    /** Runs the locker as a user, and returns its first line of output. */
+    /** Runs the Perl script {@code LOCKER} as the given user, and returns its first line of output. */
     private String other(String user, Path path, String mode, int position) throws IOException {
         Process process = new ProcessBuilder(
                         "setpriv",
@@ -72,7 +72,7 @@ class LockFileTest {
     }
 
     @Test
-    void another_users_shared_lock_on_the_former_file_does_not_block_the_lock() throws IOException {
+    void another_user_cannot_block_the_lock_with_a_read_lock_on_the_old_lock_file() throws IOException {
         assertThat(other("65534", former, "read", 7)).isEqualTo("locked");
         try (LockFile.Held _ = file.tryLock(7).orElseThrow()) {
             assertThat(file.holder(7)).contains(ProcessHandle.current().pid());
@@ -86,7 +86,7 @@ class LockFileTest {
     }
 
     @Test
-    void an_earlier_version_and_this_one_exclude_each_other_on_the_same_byte_only() throws IOException {
+    void an_older_version_conflicts_with_this_version_only_if_both_lock_the_same_byte() throws IOException {
         assertThat(other("0", former, "write", 7)).isEqualTo("locked");
         assertThat(file.tryLock(7)).isEmpty();
         assertThat(file.holder(7)).isEqualTo(Optional.of(others.getFirst().pid()));

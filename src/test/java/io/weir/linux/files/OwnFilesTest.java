@@ -78,7 +78,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void roots_symlink_is_followed_and_another_users_is_refused() throws IOException {
+    void root_owned_symlinks_are_followed_but_those_of_other_users_are_refused() throws IOException {
         Path victim = Files.writeString(root.resolve("victim"), "as it was");
         Path link = Files.createSymbolicLink(root.resolve("access.log"), victim);
         OwnFiles.Opened opened = OwnFiles.open(link, OwnFiles.FOR_GROUP);
@@ -137,7 +137,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void close_all_removes_write_permission_only_from_own_files() throws IOException {
+    void cleanup_of_world_writable_files_skips_files_of_other_users() throws IOException {
         Path directory = Files.createDirectory(root.resolve("records"));
         Path own = Files.writeString(directory.resolve("own"), "");
         Path theirs = Files.writeString(directory.resolve("theirs"), "");
@@ -153,7 +153,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void close_removes_write_permission_from_a_directory_unless_it_is_sticky() throws IOException {
+    void cleanup_of_world_writable_directories_skips_sticky_directories() throws IOException {
         set("rwxrwxrwx", root);
         OwnFiles.close(root);
         assertThat(mode(root)).isEqualTo("rwxr-xr-x");

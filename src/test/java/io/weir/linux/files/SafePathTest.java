@@ -42,7 +42,7 @@ class SafePathTest {
     }
 
     @Test
-    void roots_symlinks_are_followed_and_missing_components_are_kept() throws IOException {
+    void root_owned_symlinks_are_resolved_even_if_the_file_does_not_exist_yet() throws IOException {
         Path moved = Files.createDirectories(root.resolve("disk/logs"));
         Files.createSymbolicLink(root.resolve("absolute"), moved);
         Files.createSymbolicLink(root.resolve("relative"), Path.of("absolute/../logs/./access.log"));
@@ -83,7 +83,7 @@ class SafePathTest {
     }
 
     @Test
-    void another_users_log_is_accepted_unless_its_directory_is_shared() throws IOException {
+    void another_users_log_file_is_refused_in_a_world_writable_directory() throws IOException {
         Path log = to(STRANGER, Files.createFile(root.resolve("access.log")));
         assertThat(SafePath.resolve(log)).isEqualTo(log);
         assertThatThrownBy(() -> OwnFiles.read(log, 100)).hasMessageStartingWith(log + " belongs to the user nobody");
@@ -95,7 +95,7 @@ class SafePathTest {
     @Test
     void a_group_writable_directory_is_accepted_only_for_system_groups() throws IOException {
         Path shared = mode("rwxrwxr-x", Files.createDirectory(root.resolve("shared")));
-        Files.setAttribute(shared, "unix:gid", 110); // such as syslog, which has /var/log on Ubuntu
+        Files.setAttribute(shared, "unix:gid", 110); // a system group, like the one that owns Ubuntu's /var/log
         assertThat(SafePath.resolve(shared)).isEqualTo(shared);
         for (int people : new int[] {100, PEOPLE}) {
             Files.setAttribute(shared, "unix:gid", people);

@@ -41,7 +41,7 @@ class RateLimitedVethTest {
                 .contains("two@one");
         assertThat(namespaces.in("a", "ip address show one; ip address show two"))
                 .doesNotContain("inet");
-        // 61,500 bytes each, with the overhead
+        // The limit is 1,000 packets per second. Each counts as 61,500 bytes including the overhead: 492 Mbit/s.
         assertThat(namespaces.in("a", "tc qdisc show dev one")).contains("tbf", "rate 492Mbit", "overhead 60000");
 
         NetworkNamespace.run(namespaces.path("a"), () -> {

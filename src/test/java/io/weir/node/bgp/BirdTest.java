@@ -57,7 +57,7 @@ class BirdTest {
     }
 
     @Test
-    void a_down_session_and_an_unexported_VIP_are_outages() {
+    void a_down_bgp_session_or_an_unannounced_VIP_is_reported_as_an_outage() {
         List<BgpStatus.Vip> one = List.of(new BgpStatus.Vip(IpAddress.parse("192.0.2.10"), Optional.empty()));
         Session exporting = new Session("spine", "10.0.0.254", "established", Bird.hosts("""
 Table master4:

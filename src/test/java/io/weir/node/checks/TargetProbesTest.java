@@ -109,7 +109,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void the_error_kind_decides_whether_a_failure_is_local_and_the_message_does_not() throws Exception {
+    void a_check_failure_is_classified_as_local_by_its_error_type_not_its_message() throws Exception {
         start(config(false, target(LIVE, 50, "") + target(DEAD, 50, "")));
         EngineReporter reporter = new EngineReporter(engine, new CheckLatencies());
         HealthTrack unhealthy =
@@ -247,7 +247,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void an_unresolved_optional_target_allows_the_start_and_is_used_once_resolved() throws Exception {
+    void an_optional_target_with_an_unresolvable_name_does_not_block_startup() throws Exception {
         start(config(false, "{:host \"web.test\" :port 80 :optional true}"));
         assertThat(targets().getFirst().endpoint()).isEmpty();
 

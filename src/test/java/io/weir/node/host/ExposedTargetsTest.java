@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** A host with clients on eth0 and targets behind eth1. */
+/** Tests the warning that clients can reach targets directly. Clients are on eth0, and targets are behind eth1. */
 class ExposedTargetsTest {
 
     private static final String OPEN = "{\"nftables\": []}";
@@ -51,12 +51,12 @@ class ExposedTargetsTest {
     }
 
     @Test
-    void no_warning_if_the_firewall_may_block_the_targets() throws IOException {
+    void targets_are_not_reported_as_exposed_if_the_firewall_may_block_them() throws IOException {
         assertThat(warning(CLOSED, "eth0", "eth1", "10.0.0.1")).isEmpty();
     }
 
     @Test
-    void no_warning_for_targets_that_this_host_does_not_forward_to() throws IOException {
+    void targets_are_not_reported_as_exposed_if_this_host_does_not_forward_to_them() throws IOException {
         assertThat(warning(OPEN, "eth0", "eth0", "10.0.0.1"))
                 .as("on the clients' own link")
                 .isEmpty();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Rules that nft has loaded, and a packet from a client to port 8080 of this host. */
+/** Tests whether Weir correctly predicts what real nftables rules do to a client's packet to port 8080. */
 @LabTest
 class FirewallTest {
 
@@ -82,7 +82,7 @@ class FirewallTest {
         assertThat(firewall.dropping(PACKET)).isEqualTo(drops ? Optional.of("inet filter input") : Optional.empty());
     }
 
-    /** The packet goes from eth0 to eth1, to any port. */
+    /** These cases use a packet that is forwarded from eth0 to eth1, with an unknown destination port. */
     @ParameterizedTest(name = "{0}: {2}")
     @CsvSource(
             delimiter = '|',

@@ -9,14 +9,14 @@ class HeapWatchTest {
 
     @ParameterizedTest
     @CsvSource({
-        "31, 0, false", // small
+        "31, 0, false", // the old generation is too small to be worth collecting
         "33, 0, true",
         "33, 16, true",
-        "39, 20, false", // more than half of it was in use
+        "39, 20, false", // it has not doubled since the last collection
         "41, 20, true",
         "90, 60, false"
     })
-    void a_collection_is_due_when_a_large_old_generation_has_doubled(long used, long left, boolean due) {
+    void a_garbage_collection_is_triggered_when_a_large_old_generation_has_doubled(long used, long left, boolean due) {
         assertThat(HeapWatch.isDue(used << 20, left << 20)).isEqualTo(due);
     }
 }

@@ -135,7 +135,7 @@ class HostWatchTest {
         }
     }
 
-    /** A host with one interface, which fails on demand. */
+    /** A fake host with one interface. A test can make reading the interface list fail. */
     private static final class FakeHostView implements HostView {
 
         final AtomicInteger failures = new AtomicInteger();

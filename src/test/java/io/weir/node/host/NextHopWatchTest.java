@@ -56,7 +56,7 @@ class NextHopWatchTest {
     }
 
     @Test
-    void a_changed_mac_address_is_found_without_an_announcement() throws Exception {
+    void a_changed_mac_address_is_found_without_a_gratuitous_arp() throws Exception {
         String fast = "cd /proc/sys/net/ipv4/neigh/front; echo 1000 >base_reachable_time_ms; echo 1 >ucast_solicit;"
                 + " echo 1 >delay_first_probe_time";
         namespaces.in("lb", fast);
@@ -97,7 +97,7 @@ class NextHopWatchTest {
             await("10.9.0.2", line -> !line.contains("managed"));
             await("fd09::2", line -> line.contains("managed"));
         }
-        try (NextHopWatch later = watch()) { // another process
+        try (NextHopWatch later = watch()) { // simulates a restart of the process
             later.changed(Set.of(TARGET));
             await("10.9.0.2", line -> line.contains("managed"));
             await("fd09::2", line -> !line.contains("managed"));

@@ -39,7 +39,8 @@ class NextHopsTest {
                 "a link-local target has the interface of its zone | [fe80::5%eth1]:80 | main fe80::/64 256 dev 2 | fe80::5@9",
                 "two ports are one neighbour | 10.0.0.5:80 10.0.0.5:81 | main 10.0.0.0/24 0 dev 2 | 10.0.0.5@2"
             })
-    void next_hops_follow_from_routes(String why, String targets, String routes, String expected) {
+    void the_next_hops_of_targets_are_derived_from_the_routing_table(
+            String why, String targets, String routes, String expected) {
         NextHops hops = new NextHops(
                 Stream.of(targets.split(" ")).map(Endpoint::parse).collect(Collectors.toSet()), Map.of("eth1", 9));
         Stream.of(routes.split("; ")).map(NextHopsTest::route).forEach(hops::add);

@@ -59,7 +59,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void a_target_on_this_host_needs_its_port_open_for_clients() throws IOException {
+    void a_firewall_that_blocks_the_port_of_a_local_target_is_reported() throws IOException {
         assertThat(of(WEB, Endpoint.of("127.0.0.1", 8080), true))
                 .containsExactly(
                         "the firewall (ip filter INPUT) drops what clients send to the target 127.0.0.1:8080 on this"
@@ -76,7 +76,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void a_target_without_a_port_needs_the_listeners_ports_open() throws IOException {
+    void the_firewall_check_uses_the_listener_ports_for_a_target_without_a_port() throws IOException {
         Endpoint open = Endpoint.withoutPort("127.0.0.1");
         assertThat(of(listen(PortRange.of(5060), new PortRange(10000, 10100)), open, true))
                 .singleElement()
@@ -105,7 +105,7 @@ class ObstaclesTest {
     }
 
     @Test
-    void arp_ignore_is_reported_for_an_on_link_vip_on_another_interface() throws IOException {
+    void an_arp_ignore_setting_that_suppresses_arp_replies_for_the_vip_is_reported() throws IOException {
         List<Service> web = List.of(new Service(WEB, Set.of(REMOTE)));
         Map<String, String> ignoring = Map.of("ipv4/conf/all/arp_ignore", "0", "ipv4/conf/eth0/arp_ignore", "1");
         assertThat(host(ignoring).of(web, Map.of(), _ -> true))

@@ -37,7 +37,7 @@ class ReadyFileTest {
     }
 
     @Test
-    void a_node_is_ready_after_its_first_sync_and_after_a_restart_over_the_same_data_path() {
+    void a_node_stays_ready_after_its_initial_sync_even_across_a_process_restart() {
         try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
             awaitText("not-ready it draws connections of lb-2");
             outOfSync = Optional.empty();
@@ -71,7 +71,7 @@ class ReadyFileTest {
     }
 
     @Test
-    void an_error_leaves_the_file_unchanged_until_a_poll_succeeds() {
+    void the_ready_file_is_left_unchanged_while_readiness_cannot_be_determined() {
         AtomicBoolean broken = new AtomicBoolean();
         AtomicInteger polls = new AtomicInteger();
         Supplier<Optional<String>> source = () -> {

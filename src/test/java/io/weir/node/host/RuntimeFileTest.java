@@ -35,7 +35,7 @@ class RuntimeFileTest {
     }
 
     @Test
-    void an_update_writes_only_if_the_file_has_other_lines() throws IOException {
+    void the_file_is_rewritten_only_if_its_content_changes() throws IOException {
         LineFile file = RuntimeFile.VIPS.at(directory.resolve("vips"));
         file.update(List.of(), "");
         assertThat(file.path()).doesNotExist();

@@ -20,7 +20,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A host with 192.0.2.251 on eth0, one target on its link and one behind a router. */
+/**
+ * Tests the diagnosis of source address problems. The simulated host has the address 192.0.2.251 on eth0. One target is
+ * on the same subnet, and one is behind a router.
+ */
 class SourceObstaclesTest {
 
     private static final IpAddress OWN = IpAddress.parse("192.0.2.251");
@@ -77,7 +80,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_target_sees_the_listed_address_or_else_the_VIP_of_its_network_or_else_the_host() {
+    void the_source_address_defaults_to_an_on_link_VIP_and_then_to_the_host_address() {
         assertThat(Node.of(LISTED, "", NEAR).uses()).containsExactly(use(SPARE, Origin.LISTED));
         assertThat(Node.of(FULL, ":source-addresses [\"192.0.2.81\"]", NEAR).uses())
                 .containsExactly(use(SPARE, Origin.LISTED));
@@ -89,7 +92,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_missing_source_address_is_reported_only_on_the_host_with_the_VIP() {
+    void an_unassigned_source_address_is_reported_only_on_the_host_that_has_the_VIP() {
         assertThat(Node.of(LISTED, PAIR, NEAR, VIP).obstacles(true))
                 .singleElement()
                 .asString()
@@ -99,7 +102,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_source_address_that_belongs_to_a_target_is_reported_as_such() {
+    void a_source_address_that_equals_a_target_address_is_reported() {
         assertThat(Node.of(FULL + ":source-addresses [\"192.0.2.21\"]", "", NEAR, VIP)
                         .obstacles(true))
                 .singleElement()
@@ -108,7 +111,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void direct_return_by_MAC_needs_targets_on_the_link_and_no_hairpin() {
+    void direct_server_return_without_a_tunnel_requires_on_link_targets() {
         assertThat(Node.of(":mode :dsr", "", FAR).obstacles(true))
                 .singleElement()
                 .asString()
@@ -120,7 +123,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void replies_need_the_data_path_on_their_interface() {
+    void a_reply_interface_without_the_data_path_is_reported() {
         assertThat(Node.of(FULL, "", FAR).obstacles(false))
                 .singleElement()
                 .asString()
@@ -128,7 +131,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_pair_is_warned_of_a_source_address_that_does_not_move() {
+    void a_source_address_that_does_not_fail_over_with_the_VIP_causes_a_warning() {
         assertThat(Node.of(FULL, PAIR, FAR).risks(VIP))
                 .singleElement()
                 .asString()

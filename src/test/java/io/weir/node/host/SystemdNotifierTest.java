@@ -54,7 +54,7 @@ class SystemdNotifierTest {
     }
 
     @Test
-    void a_message_arrives_whole(@TempDir Path directory) throws Exception {
+    void a_multi_line_utf_8_notification_arrives_unchanged(@TempDir Path directory) throws Exception {
         Path socket = directory.resolve("notify");
         Path received = directory.resolve("received");
         Process receiver = new ProcessBuilder("socat", "-u", "UNIX-RECVFROM:" + socket, "CREATE:" + received).start();
@@ -69,7 +69,7 @@ class SystemdNotifierTest {
     }
 
     @Test
-    void a_refresh_sends_a_new_status_at_once_without_a_watchdog_message() {
+    void a_status_refresh_is_sent_to_systemd_at_once_without_a_watchdog_ping() {
         List<String> sent = new CopyOnWriteArrayList<>();
         AtomicReference<String> status = new AtomicReference<>("no proxy");
         try (SystemdNotifier notifier = new SystemdNotifier(sent::add, sent::add, status::get, () -> false)) {
@@ -95,7 +95,7 @@ class SystemdNotifierTest {
     }
 
     @Test
-    void a_refresh_does_not_wait_for_a_blocked_message() {
+    void a_status_refresh_returns_even_if_the_systemd_socket_is_blocked() {
         Semaphore room = new Semaphore(1);
         SystemdNotifier notifier =
                 new SystemdNotifier(_ -> room.acquireUninterruptibly(), _ -> {}, () -> "1 proxy", () -> false);

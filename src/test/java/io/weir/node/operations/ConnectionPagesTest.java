@@ -37,7 +37,7 @@ class ConnectionPagesTest {
         public void walk(Predicate<TrackedFlow> visitor) {
             walks++;
             table.values().forEach(visitor::test);
-            table.values().stream().limit(3).forEach(visitor::test); // a walk may see flows twice
+            table.values().stream().limit(3).forEach(visitor::test); // a real scan may return flows twice
         }
 
         @Override
@@ -114,7 +114,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void all_connections_are_listed_once_and_in_order_with_any_read_ahead() {
+    void paging_lists_all_connections_once_and_in_order_for_any_buffer_size() {
         Seed.times(30, random -> {
             table.clear();
             for (int i = random.nextInt(600); i > 0; i--) {
@@ -129,7 +129,7 @@ class ConnectionPagesTest {
         });
     }
 
-    /** Draws from a few values on both sides of the sign bit. */
+    /** Returns an endpoint whose address words and port are -1, 0 or 1, to expose signed comparisons. */
     private static Flow.Peer peer(RandomGenerator random, boolean v6) {
         IpAddress address = v6
                 ? new IpAddress(IpAddress.Family.V6, random.nextLong(-1, 2), random.nextLong(-1, 2))
@@ -162,7 +162,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void two_callers_at_the_same_cursor_each_keep_their_own_listing() {
+    void two_clients_paging_with_the_same_cursor_need_only_one_table_scan_each() {
         track(IntStream.rangeClosed(1, 50));
         for (int port = 0; port < 50; port++) {
             assertThat(ports(after(port, 1))).containsExactly(port + 1).isEqualTo(ports(after(port, 1)));

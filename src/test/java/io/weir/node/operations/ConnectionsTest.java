@@ -138,7 +138,7 @@ class ConnectionsTest {
     }
 
     @Test
-    void connections_are_counted_listed_by_pages_and_ended() {
+    void connections_can_be_counted_listed_and_terminated() {
         track(1, 1);
         track(2, 2);
         track(3, 1);
@@ -166,7 +166,7 @@ class ConnectionsTest {
     }
 
     @Test
-    void traffic_verdicts_and_table_sizes_come_from_the_data_path_counters() {
+    void statistics_are_read_from_the_data_path_counters() {
         counted.put(1, 3, 10);
         counted.connect(1, 1, 8, 3);
         engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
@@ -206,7 +206,7 @@ class ConnectionsTest {
 
     @Test
     void statistics_are_switched_on_and_off() {
-        engine.tell(new Event.LinksChanged(Map.of())); // the engine applies nothing before this event
+        engine.tell(new Event.LinksChanged(Map.of())); // the engine needs the interface list before it starts
         operations.apply(new Desired(List.of(), Settings.DEFAULT));
         stats.enable(true);
         assertThat(operations.status().settings().map(Settings::statsEnabled)).contains(true);

@@ -88,7 +88,7 @@ class TrackedConnectionsTest {
     }
 
     @Test
-    void silent_flows_are_not_listed_or_counted_but_can_be_ended() {
+    void timed_out_flows_are_hidden_from_listings_but_can_be_terminated() {
         track("192.0.2.9", 1, Protocol.TCP, Flow.State.ESTABLISHED, 1, 1);
         table.add(new TrackedFlows.TrackedFlow(table.getFirst().flow(), 1, 1, true, Optional.empty()));
         assertThat(connections.count()).isEqualTo(1);

@@ -54,9 +54,9 @@ class FlowEventAdapterTest {
                 Instant.EPOCH, connection, Duration.ofSeconds(3), new Flow.Totals(0, 0, 0, 0), FlowEvent.Ending.FIN);
     }
 
-    /** The flow table has no zones, and events and table scans must yield the same flow. */
+    /** The BPF flow table stores no IPv6 zone (%eth0). Events must drop it too, to match the flows of a table scan. */
     @Test
-    void a_flow_is_replicated_without_the_zone_of_its_target() {
+    void a_flow_is_replicated_without_the_ipv6_zone_of_its_target() {
         Connection connection = to(Optional.of(Endpoint.of("fe80::2%eth0", 8080)));
         adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), at(1));
         adapter.seen(closing(connection), at(2));
@@ -84,7 +84,7 @@ class FlowEventAdapterTest {
         assertThat(closed).isEmpty();
     }
 
-    /** Peers use the age to distinguish two connections of the same client port. */
+    /** Peers need the flow's age to tell which of two connections with the same 5-tuple is newer. */
     @Test
     void a_flow_taken_over_from_a_peer_is_replicated_with_its_original_age() {
         Connection connection = to(Optional.of(Endpoint.of("fe80::2", 8080)));

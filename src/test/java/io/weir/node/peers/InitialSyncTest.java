@@ -27,7 +27,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void a_node_becomes_ready_after_the_timeout_if_a_peer_sends_nothing() {
+    void a_node_becomes_ready_after_a_timeout_if_its_initial_sync_stalls() {
         InitialSync sync = started(false);
         now += InitialSync.STALL_TIMEOUT.toNanos() - 1;
         assertThat(sync.behind()).isPresent();
@@ -36,7 +36,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void exclusion_blocks_a_starting_node_without_a_timeout_but_not_a_ready_node() {
+    void a_starting_node_never_becomes_ready_while_it_is_excluded_from_the_cluster() {
         InitialSync sync = started(false);
         missing = Optional.empty();
         exclusion = Optional.of("another has its name");
@@ -50,7 +50,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void a_node_that_resumes_a_synchronised_data_path_is_ready_immediately() {
+    void a_restarted_node_is_ready_at_once_if_its_flow_table_was_already_in_sync() {
         assertThat(started(true).behind()).isEmpty();
     }
 

@@ -24,7 +24,9 @@ class ListUpdateTest {
     @TempDir
     Path directory;
 
-    /** Simulates a reload on lb-1 of a list that the given node loaded at the given time. */
+    /**
+     * Simulates node lb-1 reloading an access list file. The active list was loaded by {@code node} at {@code time}.
+     */
     private ListUpdate reload(Path file, String node, long time) {
         Prefixes active = Prefixes.of(List.of(Cidr.parse("10.0.0.0/8")), file);
         String text = StoredList.attach("", List.of(StoredList.of(active, node, time)));
@@ -32,7 +34,7 @@ class ListUpdateTest {
     }
 
     @Test
-    void a_changed_file_is_loaded_unless_another_node_has_loaded_a_newer_one() throws IOException {
+    void a_changed_access_list_file_is_loaded_unless_a_peer_has_loaded_a_newer_version() throws IOException {
         Path file = Files.writeString(directory.resolve("list"), "192.0.2.1\n");
 
         assertThat(reload(file, "lb-1", AFTER_THE_FILE).summary()).isEqualTo(file + " has 1 prefix");
@@ -45,7 +47,7 @@ class ListUpdateTest {
     }
 
     @Test
-    void a_replaced_node_can_reload_without_the_file_of_a_list() {
+    void a_reload_keeps_the_stored_access_list_if_its_file_is_missing() {
         Path file = directory.resolve("missing");
 
         assertThat(reload(file, "lb-2", BEFORE_THE_FILE)).isEqualTo(new ListUpdate(Map.of(), List.of()));
@@ -62,7 +64,7 @@ class ListUpdateTest {
     }
 
     @Test
-    void a_stored_list_cannot_make_the_node_read_another_directory(@TempDir Path other) throws IOException {
+    void access_list_files_outside_the_list_directory_are_not_read(@TempDir Path other) throws IOException {
         Path file = Files.writeString(other.resolve("list"), "192.0.2.1\n");
 
         assertThat(reload(file, "lb-1", BEFORE_THE_FILE).changed()).isEmpty();

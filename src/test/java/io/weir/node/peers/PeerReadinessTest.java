@@ -24,7 +24,7 @@ class PeerReadinessTest {
     }
 
     @Test
-    void a_peer_that_holds_connections_of_an_absent_node_is_detected() {
+    void a_peer_that_still_stores_the_connections_of_a_departed_node_is_detected() {
         ReplicationStatus.Peer inSync = new ReplicationStatus.Peer(true, true, true, 0, 0, 0, 0, 0, 0, 0, 0, 0);
         ReplicationStatus flows = new ReplicationStatus(
                 Map.of(TWO, inSync, THREE, inSync), true, 0, 0, 9, 0, Duration.ZERO, Duration.ZERO, 0, 0);
@@ -38,7 +38,7 @@ class PeerReadinessTest {
     }
 
     @Test
-    void only_a_peer_in_service_must_have_all_connections_of_this_node() {
+    void an_incomplete_connection_sync_is_ignored_for_a_peer_that_is_out_of_service() {
         Standing lacks = new Standing(false, List.of(), List.of(Standing.mark(SELF)));
         Standing lacksAndIsOut = new Standing(true, List.of(), lacks.incomplete());
 
@@ -48,7 +48,7 @@ class PeerReadinessTest {
     }
 
     @Test
-    void a_peer_of_an_earlier_version_counts_as_in_service() {
+    void an_older_peer_that_does_not_report_its_readiness_counts_as_ready() {
         assertThat(new PeerReadiness(Map.of(TWO, holding(true), THREE, Standing.UNKNOWN)).inService())
                 .containsExactly(THREE);
     }

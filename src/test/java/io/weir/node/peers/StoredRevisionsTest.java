@@ -108,7 +108,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_revision_of_an_earlier_version_needs_the_list_file_or_its_saved_copy() throws IOException {
+    void a_revision_without_embedded_access_lists_needs_the_list_file_or_a_cached_copy() throws IOException {
         store(allowing, 0);
         assertThat(allowed(start(false))).containsExactly(STAFF);
         kept.write(List.of(PrefixFiles.read(list)));
@@ -124,7 +124,7 @@ class StoredRevisionsTest {
 
     @Test
     void the_first_reload_of_a_list_after_an_upgrade_can_be_rolled_back() throws IOException {
-        // The runner keeps its lists in the state directory, under a name that depends on the pin path.
+        // Use a unique pin path, because the name of the node's access list cache is derived from it.
         Files.writeString(file, "{:proxies [] :settings {:revisions true :pin-path \"/sys/fs/bpf/upgraded-lists\"}}");
         store(allowing, 0);
         StoredRevisions start = start(false);
@@ -184,7 +184,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_lost_directory_stops_the_start_even_if_the_record_is_damaged() throws IOException {
+    void startup_fails_without_the_revision_directory_even_if_the_running_file_is_damaged() throws IOException {
         Revision running = runWithList();
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);
@@ -196,7 +196,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_damaged_newest_revision_stops_the_start_with_or_without_a_record() throws IOException {
+    void startup_fails_if_the_newest_revision_is_damaged() throws IOException {
         Revision running = runWithList();
         Files.writeString(revisions.resolve(running.id()), "");
 
@@ -214,7 +214,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void host_names_are_optional_if_the_confirm_timer_expired_while_the_node_was_down() throws IOException {
+    void a_rollback_at_startup_tolerates_host_names_that_do_not_resolve() throws IOException {
         Revision good = run("{" + proxies("").replace("10.0.0.1", "old.example") + "}");
         assertThat(start(false).optionalHosts()).isEmpty();
         Revision unconfirmed = store("{" + proxies("") + "}", 60);

@@ -60,7 +60,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void traffic_to_the_hosts_own_address_is_not_reported_even_with_a_shared_target() {
+    void traffic_to_the_fixed_address_of_a_vrrp_backup_is_not_reported() {
         counts.connect(0, TARGET, 1, 1);
         for (int second = 10; second < 13; second++) {
             counts.connect(2, TARGET, second, 1);
@@ -70,7 +70,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void routed_VIPs_are_not_reported_on_the_master_of_any_instance() {
+    void traffic_to_a_routed_VIP_is_not_reported_if_the_node_is_master_of_any_vrrp_instance() {
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         at(10);
         counts.connect(0, TARGET, 1, 0);

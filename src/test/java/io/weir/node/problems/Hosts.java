@@ -56,7 +56,7 @@ final class Hosts {
                 0);
     }
 
-    /** @param more addresses on eth0 besides its own */
+    /** Returns the addresses of a host whose eth0 has its fixed address and the addresses in {@code more}. */
     static HostAddresses host(String... more) {
         Map<IpAddress, String> ethernet =
                 Stream.concat(Stream.of(OWN), Stream.of(more)).collect(Collectors.toMap(IpAddress::parse, _ -> "eth0"));

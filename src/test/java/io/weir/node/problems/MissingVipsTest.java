@@ -64,7 +64,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_never_assigned_VIP_is_reported_only_if_on_link_and_the_node_stays_ready() {
+    void a_never_assigned_on_link_VIP_is_reported_without_affecting_readiness() {
         assertThat(poll(SINGLE, Map.of(), host())).containsExactly(VIP);
         assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP);
     }
@@ -78,7 +78,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_lost_VIP_makes_a_master_unready_until_its_role_changes() {
+    void a_vrrp_master_that_loses_its_VIP_is_unready_until_its_role_changes() {
         poll(PAIRED, Map.of("clients", MASTER), host(VIP));
         assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
         assertThat(poll(PAIRED, Map.of("clients", BACKUP), host())).isEmpty();
@@ -87,14 +87,14 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_master_of_some_instances_reports_only_the_VIPs_that_it_had() {
+    void a_node_with_mixed_vrrp_roles_reports_a_missing_VIP_only_if_it_had_the_VIP_before() {
         Map<String, VipRole> roles = Map.of("a", MASTER, "b", BACKUP);
         assertThat(poll(PAIRED, roles, host(ROUTED))).isEmpty();
         assertThat(poll(PAIRED, roles, host())).containsExactly(ROUTED + " unready");
     }
 
     @Test
-    void a_lost_VIP_is_remembered_after_a_restart_with_the_same_role_and_data_path() {
+    void a_VIP_lost_during_a_process_restart_is_detected_if_the_vrrp_role_is_unchanged() {
         poll(PAIRED, Map.of("clients", MASTER), host(VIP, ROUTED));
         start(true);
         assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
@@ -122,7 +122,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_node_without_a_role_reports_an_unanswered_VIP_and_stays_ready() {
+    void a_node_without_a_vrrp_role_reports_a_VIP_that_no_host_answers_for() {
         unanswered = Set.of(IpAddress.parse(VIP));
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .containsExactly(VIP);
@@ -130,7 +130,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_node_without_a_role_does_not_report_a_VIP_that_a_neighbour_has() {
+    void a_node_without_a_vrrp_role_does_not_report_a_VIP_that_another_host_has() {
         assertThat(poll(PAIRED, Map.of(), host())).isEmpty();
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .isEmpty();

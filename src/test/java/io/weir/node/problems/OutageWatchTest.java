@@ -67,7 +67,7 @@ class OutageWatchTest {
     }
 
     @Test
-    void a_failing_source_keeps_its_outages_and_does_not_affect_other_sources() {
+    void an_exception_in_one_outage_detector_does_not_clear_or_hide_any_outage() {
         at(0);
         at(3);
         source = () -> {

@@ -96,10 +96,7 @@ class ConfigWatchTest {
         assertReported("second");
     }
 
-    /**
-     * Kubernetes updates the volume of a ConfigMap like this: all files at once, by one rename of a link to a
-     * directory.
-     */
+    /** Simulates how Kubernetes updates a ConfigMap volume: it atomically replaces a symlink to the directory. */
     @Test
     void a_swapped_symlink_on_the_path_is_reported() throws Exception {
         Path volume = Files.createDirectory(file.resolveSibling("volume"));

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the client lists of a node without revisions. */
+/** Tests how a node loads its allow and deny lists when configuration revisions are disabled. */
 class NodeFileTest {
 
     @TempDir
@@ -45,8 +45,8 @@ class NodeFileTest {
             <html>    | 192.0.2.1 | line 1 is no prefix
                       | 192.0.2.1 | it does not exist
             """)
-    void startup_uses_a_valid_file_and_otherwise_the_previous_list(String content, String denied, String why)
-            throws IOException {
+    void startup_falls_back_to_the_cached_access_list_if_the_list_file_is_invalid(
+            String content, String denied, String why) throws IOException {
         kept.write(List.of(Prefixes.of(List.of(Cidr.parse("192.0.2.1")), list)));
         if (content != null) {
             Files.writeString(list, content);

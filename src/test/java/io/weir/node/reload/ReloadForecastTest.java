@@ -39,7 +39,7 @@ class ReloadForecastTest {
     }
 
     @Test
-    void with_revisions_the_proxies_must_equal_the_initial_or_the_running_ones() {
+    void a_reload_cannot_change_proxies_while_configuration_revisions_are_enabled() {
         Desired started = config(80, ":revisions true");
         Desired served = config(81, ":revisions true");
 

@@ -83,7 +83,7 @@ class StateStoreTest {
     private final List<Node> nodes = new ArrayList<>();
     private long now = 1_000_000;
 
-    /** One process. It is not closed before the next one starts, as after a crash. */
+    /** Simulates one Weir process. Creating the next process without closing this one simulates a crash. */
     private final class Node {
 
         final Engine engine = new Engine(dataplane, _ -> 0, TargetCounters.NONE, () -> now, Outbox.NONE);
@@ -151,7 +151,7 @@ class StateStoreTest {
                 List.of(new Proxy("web", listen, group, List.of(), List.of(), false, Optional.empty())), settings);
     }
 
-    /** A group of up to eight targets must have weights that sum to 100. */
+    /** Returns a configuration with ten targets. With eight or fewer, the weights would have to sum to 100. */
     private static Desired ten(Settings settings, int... first) {
         return desired(
                 settings,
@@ -190,7 +190,7 @@ class StateStoreTest {
     }
 
     @Test
-    void after_a_reboot_the_operators_decisions_hold_and_all_targets_are_unchecked() throws IOException {
+    void a_reboot_keeps_manual_overrides_but_discards_health_check_results() throws IOException {
         withEverything().store.close();
         Files.delete(observations());
         dataplane = new MemoryDataplane();
@@ -209,7 +209,7 @@ class StateStoreTest {
     }
 
     @Test
-    void a_restart_restores_no_undone_drains_removed_targets_or_results_of_disabled_checks() {
+    void a_restart_does_not_restore_obsolete_target_state() {
         Node first = withEverything();
         first.command(new Event.Undrain(Optional.empty(), target(1).endpoint()));
         first.command(new Event.Apply(ten(CHECKED, 1, 20)));
@@ -230,7 +230,7 @@ class StateStoreTest {
         "boot-1, /etc/weir/other.edn, false, false",
         "boot-1, '', false, false"
     })
-    void drains_are_dropped_only_if_another_configuration_replaces_a_detached_data_path(
+    void stored_drains_are_discarded_only_after_a_detach_and_a_start_with_another_file(
             String boot, String file, boolean isAdopted, boolean isKept) {
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 
@@ -240,7 +240,7 @@ class StateStoreTest {
     }
 
     @Test
-    void every_line_of_version_1_survives_a_round_trip() {
+    void a_state_file_of_version_1_is_unchanged_by_parsing_and_writing() {
         StateLines format = new StateLines(500, 49_500);
         StoredState state = StoredState.empty();
         List<String> lines = VERSION_1.lines().toList();
@@ -295,7 +295,7 @@ class StateStoreTest {
     }
 
     @Test
-    void a_drain_that_cannot_be_stored_takes_effect_and_is_reported_until_it_is_stored() throws IOException {
+    void a_drain_takes_effect_with_a_warning_if_the_state_file_cannot_be_written() throws IOException {
         Files.writeString(decisions().getParent(), "a file in the place of the directory");
         Node node = new Node(RESTART, ten(Settings.DEFAULT));
         node.store.flush();

@@ -84,7 +84,7 @@ class VipWatchTest {
         }
     }
 
-    /** keepalived removes a FIFO that it has made. */
+    /** When keepalived stops, it deletes the notify FIFO if it created the FIFO itself. */
     @Test
     void a_recreated_FIFO_is_reopened() throws Exception {
         Files.createDirectories(fifo.getParent());
@@ -172,7 +172,7 @@ class VipWatchTest {
     }
 
     @Test
-    void stored_roles_do_not_count_while_the_FIFO_cannot_be_read() throws Exception {
+    void stored_vrrp_roles_are_ignored_while_the_keepalived_FIFO_is_unreadable() throws Exception {
         new RoleRecord(RuntimeFile.ROLES.at(directory.resolve("record")))
                 .write(Map.of("clients", new VipRole.Master(0)));
         Files.createDirectories(fifo);
