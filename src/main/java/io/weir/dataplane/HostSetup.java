@@ -69,7 +69,7 @@ final class HostSetup {
         settingsTable.raiseGeneration();
     }
 
-    /** Rereads the interfaces, whose capabilities depend on the attached programs, and invalidates cached next hops. */
+    /** Rereads the interfaces and invalidates cached next hops. Attaching XDP can change what a NIC supports. */
     void refresh() {
         tables.refresh(attachments.names(), attachments.withXdp());
         settingsTable.raiseGeneration();

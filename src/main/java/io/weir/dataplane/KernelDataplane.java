@@ -230,7 +230,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         });
     }
 
-    /** Checks again which ports the host leaves free for source NAT. Thread-safe. */
+    /** Recomputes the ports for source NAT from the host's ephemeral port range. Thread-safe. */
     public void reviewSourcePorts() {
         KernelErrors.run(sourceNat::reviewPorts);
     }

@@ -262,7 +262,7 @@ public final class Node implements AutoCloseable {
         vips.listen(settings.control().vrrpNotifyFifo());
     }
 
-    /** Fails the start if no listening interface is attached. Interfaces that the operator has detached are ignored. */
+    /** Throws if no listener's interface could be attached. Ignores interfaces that the operator has detached. */
     private void requireListening() {
         Map<String, Boolean> overrides = engine.state().overrides();
         List<HookStatus> hooks = status().hooks().stream()

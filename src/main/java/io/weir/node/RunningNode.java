@@ -5,7 +5,7 @@ import io.weir.model.Desired;
 import java.util.List;
 import java.util.Optional;
 
-/** A running node, as the command line sees it. */
+/** The operations that {@code weir run} needs from a running node. */
 public interface RunningNode extends AutoCloseable {
 
     /** Waits for the first health checks, then notifies systemd. Another thread may stop the node meanwhile. */

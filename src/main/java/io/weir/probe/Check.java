@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * One kind of health check. To add a kind, add a constant to {@link HealthCheck.Type}, implement this interface, and add a
- * case to {@link #of}. The compiler reports each switch that lacks the new constant.
+ * One type of health check. To add a type, add a constant to {@link HealthCheck.Type}, implement this interface, and
+ * add a case to {@link #of}. The compiler reports each switch that lacks the new constant.
  */
 interface Check {
 

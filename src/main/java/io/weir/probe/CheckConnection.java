@@ -110,11 +110,11 @@ final class CheckConnection implements AutoCloseable {
         return new SendExpect(out::write, in::read, this::hasExpired);
     }
 
-    /** Opens a UDP dialogue. Datagrams go to the target's own address, even in direct server return. */
+    /** Opens a UDP socket to the target's own address. The VIP is not used, even in direct server return. */
     SendExpect datagrams(Probe probe) throws IOException {
         DatagramSocket udp = new DatagramSocket();
         datagrams = Optional.of(udp);
-        if (socket.isClosed()) { // the deadline expired before this socket existed
+        if (socket.isClosed()) { // the check timed out before the UDP socket was created
             udp.close();
         }
         destination = Optional.of(address(probe.place()));
@@ -207,7 +207,7 @@ final class CheckConnection implements AutoCloseable {
         }
     }
 
-    /** The interface of a link-local address does not exist. */
+    /** Thrown if the interface of a link-local target does not exist. */
     static final class NoInterfaceException extends IOException {
         private static final long serialVersionUID = 1L;
 

@@ -5,7 +5,6 @@ import java.time.Duration;
 /** The result of one health check. */
 public sealed interface CheckResult {
 
-    /** A human-readable message, such as {@code HTTP 200}. */
     String message();
 
     /**

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  */
 public final class HealthChecks implements AutoCloseable {
 
-    /** The timeout for trying a target's own address after it did not answer at the VIP. */
+    /** The timeout for connecting to a target's own address, after a direct server return check of its VIP failed. */
     private static final Duration FALLBACK_TIMEOUT = Duration.ofMillis(250);
 
     private final Tls tls;

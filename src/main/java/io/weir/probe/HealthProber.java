@@ -36,13 +36,10 @@ public final class HealthProber implements AutoCloseable {
     /** Receives the results from one thread at a time, in order for each target. Calls must not block. */
     public interface Sink {
 
-        /**
-         * Called after every check, even one that could not run. If the result changes the status, {@link #changed}
-         * follows.
-         */
+        /** Called after every check, even if the check could not run. Precedes any call of {@link #changed}. */
         void result(ProxyTarget target, CheckResult result);
 
-        /** Called with the first result, and when the status differs from the one that was reported last. */
+        /** Called when a target gets its first status, and whenever its status changes. */
         void changed(ProxyTarget target, HealthTrack track);
     }
 
@@ -177,7 +174,7 @@ public final class HealthProber implements AutoCloseable {
         });
     }
 
-    /** Resets these targets to UNKNOWN and checks them at once. The next result alone sets the status. */
+    /** Resets these targets to UNKNOWN and checks them at once. One result then decides, ignoring the thresholds. */
     public void checkAnew(Set<ProxyTarget> targets) {
         runner.locked(() -> targets.forEach(target -> Optional.ofNullable(watched.get(target))
                 .ifPresent(entry -> {

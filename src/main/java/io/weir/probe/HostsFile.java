@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  */
 final class HostsFile {
 
-    /** A file younger than this is not cached, because it can change again without a new timestamp or size. */
+    /** A file modified this recently is not cached, because it could change again within the same timestamp. */
     private static final Duration UNSETTLED = Duration.ofSeconds(2);
 
     private final Path file;

@@ -22,7 +22,7 @@ record MysqlCheck() implements Check {
     private static final String QUIT = "\1";
     private static final String QUERY = "\3";
 
-    /** HandshakeResponse41 up to the user name: capabilities (4.1, plugins), maximum packet size, and UTF-8. */
+    /** The start of MySQL's HandshakeResponse41 packet: capability flags, maximum packet size and charset (UTF-8). */
     private static final String LOGIN =
             SendExpect.littleEndian(0x88201, 4) + SendExpect.littleEndian(1 << 24, 4) + (char) 33 + "\0".repeat(23);
 

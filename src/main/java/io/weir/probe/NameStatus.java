@@ -49,7 +49,7 @@ public record NameStatus(
         this(host, addresses, lastSuccess, consecutiveFailures, lastError, List.of());
     }
 
-    /** Whether no address is known, not even an old one. */
+    /** Whether the name has no address, neither from a lookup nor from the cache file. */
     public boolean isUnresolved() {
         return addresses.isEmpty();
     }

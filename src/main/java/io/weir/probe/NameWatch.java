@@ -342,7 +342,7 @@ public final class NameWatch implements AutoCloseable {
         return Optional.of(names);
     }
 
-    /** Stops starting lookups and reporting results. Waits until the last addresses are saved. */
+    /** Stops the lookups and their reports. Waits until the cache file is written. */
     @Override
     public void close() {
         runner.close();

@@ -84,7 +84,7 @@ final class Tls {
         return isName && peer.indexOf('_') < 0 ? List.of(new SNIHostName(peer)) : List.of();
     }
 
-    /** Accepts any certificate, for checks that do not verify them. */
+    /** A trust manager that accepts any certificate, for checks without {@code :verify-tls}. */
     private static final class AcceptAll extends X509ExtendedTrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) {}

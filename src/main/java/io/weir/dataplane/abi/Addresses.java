@@ -3,7 +3,7 @@ package io.weir.dataplane.abi;
 import io.weir.model.IpAddress;
 import java.lang.foreign.MemorySegment;
 
-/** Converts addresses to the form of {@code bpf/abi/abi.h}: four words in network order, with an IPv4 address in the first. */
+/** Converts addresses to and from four 32-bit words in network byte order. IPv4 uses only the first word. */
 public final class Addresses {
 
     private Addresses() {}

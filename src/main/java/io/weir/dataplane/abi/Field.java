@@ -56,7 +56,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
      * @param struct the offset of the struct in the array
      */
     public long get(byte[] bytes, int struct, int index) {
-        int step = bigEndian ? 1 : -1; // the data path builds only for little-endian hosts
+        int step = bigEndian ? 1 : -1; // native byte order is always little-endian here
         int at = struct + place(index) + (bigEndian ? 0 : width - 1);
         long value = 0;
         for (int left = width; left > 0; left--, at += step) {

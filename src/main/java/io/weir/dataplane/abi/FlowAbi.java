@@ -61,7 +61,7 @@ public final class FlowAbi {
         private Flow() {}
     }
 
-    /** The addresses of a flow with at least one IPv6 address. */
+    /** The full-length addresses of a flow, stored only if at least one of them is IPv6. */
     public static final class FlowAddresses {
         public static final Layout LAYOUT = Layout.of("flow_addresses");
         public static final Field CLIENT = LAYOUT.field("client");
@@ -88,7 +88,7 @@ public final class FlowAbi {
         private FlowTotals() {}
     }
 
-    /** The ports of a health check's connection. */
+    /** The key that identifies a health check's connection: its local port and its destination port. */
     public static final class CheckKey {
         public static final Layout LAYOUT = Layout.of("check_key");
         public static final Field OWN_PORT = LAYOUT.field("own_port");

@@ -70,7 +70,6 @@ public enum Reason {
     SYN_REFUSED(Verdict.DROPPED),
     RETRIED(Verdict.FORWARDED);
 
-    /** What happened to the packet. */
     public enum Verdict {
         FORWARDED,
         PASSED,

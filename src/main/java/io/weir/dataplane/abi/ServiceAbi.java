@@ -39,7 +39,7 @@ public final class ServiceAbi {
         private ServiceKey() {}
     }
 
-    /** The key of one block of ports in a listener's port range. */
+    /** The LPM key of a listener's port range. A range is split into aligned blocks, each with its own key. */
     public static final class RangeKey {
         public static final Layout LAYOUT = Layout.of("range_key");
         public static final Field PREFIX_LENGTH = LAYOUT.field("prefix_length");
@@ -48,7 +48,7 @@ public final class ServiceAbi {
         private RangeKey() {}
     }
 
-    /** A listener. */
+    /** The settings of a listener, which the C code calls a service. */
     public static final class Service {
         public static final Layout LAYOUT = Layout.of("service");
         public static final Field PROXY = LAYOUT.field("proxy");

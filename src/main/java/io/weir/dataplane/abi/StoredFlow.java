@@ -115,7 +115,7 @@ public final class StoredFlow {
         return FlowState.of(getInt(FlowAbi.Flow.STATE));
     }
 
-    /** Whether the flow is an open connection, as defined by {@code is_open()} in {@code bpf/flow/state.h}. */
+    /** Whether the flow is established, and has seen neither an RST nor both FINs. Matches {@code is_open()} in C. */
     public boolean isOpen() {
         FlowState state = state();
         int flags = getInt(FlowAbi.Flow.FLAGS);

@@ -43,7 +43,7 @@ public final class Attachments {
     private final AttachmentStatus status;
     private final Map<String, Request> requests = new HashMap<>();
 
-    /** A requested hook, with the NIC's properties at the time of the request. */
+    /** The requested attachment of an interface, and the NIC's properties at that time, to detect later changes. */
     private record Request(Image.Hook hook, Nic nic) {}
 
     /**
@@ -279,7 +279,7 @@ public final class Attachments {
         return mode.isPresent() ? before.mtu() != now.mtu() : !before.equals(now);
     }
 
-    /** Falls back to TC if the driver now refuses XDP. */
+    /** Reattaches the data path to an interface, and falls back to TC if the driver now refuses XDP. */
     private void attachAgain(HostLinks host, NetworkLink link, Image.Hook hook) {
         try {
             attach(link.name(), hook);

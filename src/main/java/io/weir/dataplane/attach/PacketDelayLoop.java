@@ -24,7 +24,6 @@ public final class PacketDelayLoop {
 
     private static final Logger LOG = LoggerFactory.getLogger(PacketDelayLoop.class);
 
-    /** The kind of packets in the loop. */
     public enum Use {
         /**
          * Holds IP fragments that arrive before the first fragment, and TCP segments that wait for a PROXY header. See
@@ -59,7 +58,7 @@ public final class PacketDelayLoop {
     private final HostRecord record;
     private final BpfObjects objects;
 
-    /** The index of the interface that packets are sent to for a delay, or 0 if there is none. */
+    /** The index of the veth interface to which the data path sends packets to delay them, or 0. */
     private int first;
 
     public PacketDelayLoop(Use use, HostRecord record, BpfObjects objects) {
@@ -91,7 +90,7 @@ public final class PacketDelayLoop {
         }
     }
 
-    /** Writes the interface index to the data path. For fragments, also resets the count of waiting packets. */
+    /** Tells the data path which interface delays packets. For fragments, also resets the count of queued packets. */
     private void publish(int interfaceIndex) {
         first = interfaceIndex;
         if (use == Use.TICK) {

@@ -68,7 +68,7 @@ public final class FlowCommands implements AutoCloseable {
         return FlowCommandAbi.ShadowState.JIFFIES.get(state.get(0));
     }
 
-    /** @param given consecutive commands, which are overwritten with the data path's responses */
+    /** Runs the commands in the array, and overwrites each command with the data path's response. */
     private synchronized void run(byte[] given) {
         int count = given.length / commands.stride();
         MemorySegment memory = commands.values(count);

@@ -63,7 +63,7 @@ public final class KernelInspection implements Inspection, AutoCloseable {
         });
     }
 
-    /** A missing client port is encoded as 0, which matches no connection. */
+    /** Encodes a query for the BPF program. A missing client port becomes 0, which matches no existing connection. */
     private static MemorySegment encode(Question question, int interfaceIndex, Arena arena) {
         MemorySegment struct = DiagnosisAbi.Question.LAYOUT.allocate(arena);
         Addresses.write(struct, FlowEnds.CLIENT, question.client());

@@ -24,7 +24,7 @@ public final class ShadowTargets implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShadowTargets.class);
 
-    /** The maximum age of a scan's result. */
+    /** How long the result of a flow table scan is reused. */
     private static final long FRESH_NANOS = Duration.ofSeconds(20).toNanos();
 
     private final Function<String, BpfMap> maps;

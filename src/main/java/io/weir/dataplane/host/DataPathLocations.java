@@ -29,7 +29,7 @@ public final class DataPathLocations {
                         + " network namespace with nsenter --net=/run/netns/NAME";
             }
             return notFound(pinPath, HostRecord.pinned());
-        } catch (DataplaneException unreadable) { // report the missing data path, not this error
+        } catch (DataplaneException unreadable) { // the records are only a hint, so ignore this error
             return notFound(pinPath, List.of());
         }
     }

@@ -17,7 +17,7 @@ public enum DelayInterfaces {
     /** A pair that stays down, and serves as the input interface of {@code fib_lookup} in {@code next_hop.h}. */
     ROUTES(4);
 
-    /** The kind of {@link HostRecord} entry for these interfaces. */
+    /** The entry type under which {@link HostRecord} lists these interfaces. */
     static final String KIND = "waiting-line";
 
     /** The queue limit, which is never reached: at most 512 fragments of at most 64 KiB are queued. */
@@ -50,7 +50,7 @@ public enum DelayInterfaces {
         return NetworkInterfaces.index(name).orElse(0);
     }
 
-    /** Whether the entry names an interface that belongs to the record's data path. */
+    /** Whether a {@link HostRecord} entry names one of this data path's own veth interfaces. */
     static boolean isPossible(HostRecord record, HostRecord.Entry entry) {
         return Stream.of(values()).anyMatch(pair -> entry.subject().equals(name(record, pair.number)));
     }

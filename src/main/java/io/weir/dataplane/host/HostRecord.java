@@ -176,7 +176,7 @@ public final class HostRecord {
         return find(kind, subject).isPresent();
     }
 
-    /** Records changes before they are made. An existing entry for the same subject is kept. */
+    /** Records changes. Call this before making them. An existing entry is kept, because it has the original value. */
     public void add(List<Entry> changes) {
         int before = entries.size();
         for (Entry change : changes) {

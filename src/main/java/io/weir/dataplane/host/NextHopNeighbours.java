@@ -104,7 +104,8 @@ public final class NextHopNeighbours {
                 table.confirm(hop.interfaceIndex(), hop.address().bytes(), PROTOCOL);
             }
         } catch (KernelException failed) {
-            // The interface was just deleted, or has no IPv6. The kernel can still resolve the neighbour on demand.
+            // The interface was just deleted, or has no IPv6. That is harmless: the kernel resolves neighbours on
+            // demand.
             if (refused.add(hop)) {
                 LOG.debug("{} on interface {}: {}", hop.address(), hop.interfaceIndex(), failed.getMessage());
             }

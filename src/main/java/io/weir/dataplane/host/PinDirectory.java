@@ -169,7 +169,7 @@ public final class PinDirectory {
         return LinkName.parse(name(pin)).isPresent() || name(pin).equals(FILTERS);
     }
 
-    /** Treats every file as a map, because other ABIs may use other map names. */
+    /** Treats every file in a directory of maps as a map, because other versions may use other map names. */
     private static boolean isMap(Path pin) {
         return !Files.isDirectory(pin);
     }

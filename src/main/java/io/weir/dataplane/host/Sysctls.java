@@ -117,8 +117,8 @@ public final class Sysctls {
     }
 
     /**
-     * Lets this host connect to its own VIPs. Without {@code accept_local}, the kernel drops packets from its own
-     * addresses that were redirected through another interface. {@code route_localnet} is for replies to 127.0.0.0/8.
+     * Lets this host connect to its own VIPs, by setting two sysctls on lo. Without {@code accept_local}, the kernel
+     * drops redirected packets that have a local source address. {@code route_localnet} allows replies to 127.0.0.0/8.
      */
     public List<String> acceptLocal() {
         return set(List.of("ipv4/conf/" + LOOPBACK + "/accept_local", "ipv4/conf/" + LOOPBACK + LOCALNET));
@@ -202,7 +202,7 @@ public final class Sysctls {
             List<HostRecord> others = record.others();
             for (HostRecord.Entry entry :
                     record.entries(KIND).stream().filter(which).toList()) {
-                // The interface may have been deleted.
+                // Skip a sysctl that already has its old value, or whose interface was deleted.
                 if (Files.exists(ROOT.resolve(entry.subject()))
                         && !read(entry.subject()).equals(entry.before())) {
                     done.add(others.stream()

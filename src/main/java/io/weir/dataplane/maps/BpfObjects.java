@@ -152,7 +152,7 @@ public final class BpfObjects implements AutoCloseable {
         try {
             return verification(name).program();
         } catch (KernelException refused) {
-            programs.remove(name); // retry next time, when there may be enough memory
+            programs.remove(name); // do not cache the failure, because it may be a temporary lack of memory
             throw refused;
         }
     }

@@ -35,7 +35,7 @@ public final class ConfigTables implements AutoCloseable {
     private final LoadTable loads;
     private final Jiffies jiffies;
 
-    /** Whether a listener has been written or removed since {@link #tidy}. */
+    /** Whether a listener has changed since the last {@link #tidy}, which may have left map entries unused. */
     private boolean mayHaveUnused;
 
     /** @param maps looks up a map by name; the caller closes the maps */

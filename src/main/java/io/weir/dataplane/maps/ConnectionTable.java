@@ -13,8 +13,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Cleans up the maps {@code connections} and {@code failure_counts}, in which the programs count by proxy and target.
- * The counts of removed proxies and targets are deleted in batches, and always before an index is reused.
+ * Cleans up the maps {@code connections} and {@code failure_counts}, which hold counters for each proxy and target. The
+ * counters of removed proxies and targets are deleted in batches, and always before a target index is reused.
  */
 final class ConnectionTable {
 

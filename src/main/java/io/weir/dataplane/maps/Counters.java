@@ -42,11 +42,7 @@ public final class Counters implements DataPathCounts {
         this.maps = maps;
     }
 
-    /**
-     * The counters of a target since its index was assigned.
-     *
-     * @param open the number of open connections
-     */
+    /** The counters of a target since it was added. {@code open} is its current number of open connections. */
     public record TargetCounts(
             long packetsToTarget,
             long packetsToClient,

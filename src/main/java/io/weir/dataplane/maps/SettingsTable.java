@@ -121,7 +121,7 @@ public final class SettingsTable implements AutoCloseable {
         writeTimeouts(parameters.timeouts(), jiffies);
         memory.writeLong(0, NodeAbi.Settings.RANGES.offset(), parameters.ranges());
         RateLimits limits = parameters.limits();
-        // Write the limits and the key before the flags that enable them.
+        // Write the rate limits and the hash key before the flags that enable them.
         memory.writeLong(0, hashKey(0), parameters.hashKey().first());
         memory.writeLong(0, hashKey(1), parameters.hashKey().second());
         write(NodeAbi.Settings.SOURCE_RATE, NodeAbi.Settings.SOURCE_BURST, limits.perSource());

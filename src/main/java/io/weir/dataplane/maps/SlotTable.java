@@ -13,7 +13,7 @@ import java.util.function.Function;
 /** The Maglev tables, in the memory-mapped maps {@code slots}, {@code members} and {@code groups}. */
 final class SlotTable implements AutoCloseable {
 
-    /** An element of the map holds four slots of two bytes each. */
+    /** Each array element holds four Maglev slots of two bytes each. */
     private static final int SLOTS_IN_WORD = 4;
 
     private final MappedArray slots;

@@ -64,7 +64,7 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
             adopted.keySet().removeAll(replaced);
             BpfObjects objects = BpfObjects.begin(how.files(), sizes, adopted);
             try {
-                // The kernel verifies the listeners' XDP programs while the rest of the node starts.
+                // Start loading the XDP programs now, so that the verifier runs while the rest of the node starts.
                 ModeChoice.programs(how.listening(), settings.xdpMode()).forEach(objects::preload);
                 if (opened.stream().anyMatch(set -> !set.maps().isEmpty())) {
                     // Wait for the verifier now, so that a refused program leaves the earlier data path untouched.

@@ -126,7 +126,7 @@ final class Migration {
         return from.info().id() == to.info().id();
     }
 
-    /** Returns the number of flows in a set of maps, or 0 if that version does not count them in its expiry map. */
+    /** Returns the number of flows in a set of maps, or 0 if the maps come from a version that keeps no such count. */
     static long flows(MapSets.Opened source) {
         Optional<BpfMap> state = Optional.ofNullable(source.maps().get(MapShape.EXPIRY));
         return state.flatMap(map -> (source.isOwnAbi() ? NodeAbi.Expiry.LAYOUT : EarlierTypes.value(map))

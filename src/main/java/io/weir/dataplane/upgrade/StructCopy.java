@@ -88,7 +88,7 @@ final class StructCopy {
         copyOnto(from, fromStride, to, toStride, copies);
     }
 
-    /** Like {@link #copy}, but leaves the other bytes of the destination unchanged. */
+    /** Copies the fields like {@link #copy}, but does not zero the destination first. */
     void copyOnto(MemorySegment from, long fromStride, MemorySegment to, long toStride, int copies) {
         for (int i = 0; i < copies; i++) {
             for (Piece piece : pieces) {

@@ -193,7 +193,7 @@ final class NameLookups implements AutoCloseable {
         return found;
     }
 
-    /** Returns the given host names that have no address. Names without a known address are resolved first. */
+    /** Returns those of the given host names that have no address, even after a new lookup. */
     Set<String> unresolved(Set<String> hosts) {
         Map<String, CompletableFuture<NameResolver.Answer>> lookups = new HashMap<>();
         for (String host : hosts) {

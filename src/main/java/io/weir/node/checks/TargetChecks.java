@@ -86,7 +86,7 @@ final class TargetChecks implements AutoCloseable {
         checkReported(results);
     }
 
-    /** If a target is in several groups of a proxy, the first group defines its check. */
+    /** Builds the check of each target. If a target is in several groups of a proxy, the first group's check wins. */
     private static Map<ProxyTarget, Probe> probes(List<ProxyStatus> proxies, Settings settings) {
         Map<ProxyTarget, Probe> probes =
                 // Keep the order, so that the targets of one group are checked at about the same time.

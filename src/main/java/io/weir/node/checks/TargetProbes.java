@@ -143,7 +143,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     @Override
     public Map<ProxyTarget, HealthProber.Standing> standings() {
         if (engine.state().checks() != updatedFor) {
-            update(); // a target that was just added must not appear unchecked
+            update(); // update first, so that the result includes targets that were just added
         }
         return checks.prober.standings();
     }
@@ -167,7 +167,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return names.resolve(host);
     }
 
-    /** Returns the given host names that have no address. Names without a known address are resolved first. */
+    /** Returns those of the given host names that have no address, even after a new lookup. */
     public Set<String> unresolved(Set<String> hosts) {
         return names.unresolved(hosts);
     }

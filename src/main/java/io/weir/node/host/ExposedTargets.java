@@ -25,7 +25,7 @@ public final class ExposedTargets {
     private static final String LOOPBACK = "lo";
     private static final int MAX_LISTED = 3;
 
-    /** The lists of legacy iptables tables in this network namespace. nftables cannot see their rules. */
+    /** The files that list the legacy iptables tables in use. The rules of such tables are invisible to nft. */
     private static final List<Path> LEGACY = List.of(
             Path.of("/proc/thread-self/net/ip_tables_names"), Path.of("/proc/thread-self/net/ip6_tables_names"));
 

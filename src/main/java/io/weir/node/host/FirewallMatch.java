@@ -36,7 +36,7 @@ enum FirewallMatch {
         };
     }
 
-    /** Whether the packet's value for {@code left} equals {@code right}, or is in that set or range. */
+    /** Whether the packet field {@code left} matches {@code right}, which is a value, a set or a range. */
     static FirewallMatch equal(JsonNode left, JsonNode right, FirewallPacket packet) {
         if (lacksHeader(left, packet)) {
             return NO;

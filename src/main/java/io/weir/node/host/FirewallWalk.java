@@ -11,7 +11,7 @@ final class FirewallWalk {
 
     private static final int MAX_JUMPS = 32;
 
-    /** Statements that affect neither matching nor the verdict. */
+    /** The nftables statements that affect neither matching nor the verdict. */
     private static final Set<String> HARMLESS =
             Set.of("counter", "log", "mangle", "comment", "notrack", "ct helper", "ct timeout");
 

@@ -48,7 +48,6 @@ public final class HostListeners {
         return Stream.of(listen.withInterfaces(listen.interfacesAmong(networks)));
     }
 
-    /** The interfaces of all listeners. */
     public static Set<String> interfaces(Desired desired) {
         return resolved(desired.proxies().stream())
                 .flatMap(proxy -> proxy.listen().interfaces().stream())

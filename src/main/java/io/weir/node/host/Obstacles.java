@@ -109,7 +109,7 @@ public final class Obstacles {
     private record Need(String what, String rule, Function<String, FirewallPacket> packet) {}
 
     private static Need arriving(String from, Listen listen, Endpoint target) {
-        // The data path redirects packets for ::1 to lo.
+        // Packets for ::1 reach the firewall on lo, because the data path redirects them there.
         boolean isByLoopback =
                 target.address().family() == Family.V6 && target.address().isLoopback();
         String by = isByLoopback ? "lo" : from;

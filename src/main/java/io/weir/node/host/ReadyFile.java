@@ -62,7 +62,7 @@ public final class ReadyFile implements AutoCloseable {
         this.thread = Thread.ofVirtual().name("weir-ready").start(this::run);
     }
 
-    /** Whether the file reports readiness, which implies that the data path was once in sync with the peers. */
+    /** Whether the file contains "ready". If so, the data path has already received the peers' connections. */
     public static boolean saysReady(Path pinPath) {
         return RuntimeFile.READY.of(pinPath).text().strip().equals(READY);
     }

@@ -21,7 +21,7 @@ public final class SystemdNotifier implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SystemdNotifier.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** The number of intervals between watchdog messages while the status does not change. */
+    /** If the status is unchanged, a watchdog message is sent only once in this many polls. */
     private static final int WATCHDOG_INTERVALS = 10;
 
     private final Consumer<String> messages;

@@ -100,7 +100,7 @@ public class EngineOperations implements Operations {
     /**
      * Executes a change of proxies, routes or rate limits.
      *
-     * @param names the addresses of the command's host names, which have been sent to the engine
+     * @param names the resolved host names of the command, which the caller has already sent to the engine
      */
     protected void submit(Event.NamesResolved names, Event.Command command) {
         commands.execute(command);

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
-/** The health checks and name lookups that the Java API reads. The default methods describe a node without checks. */
+/** Gives the Java API access to health checks and name lookups. By default, the methods report no checks. */
 @FunctionalInterface
 public interface Probes {
 

@@ -22,7 +22,7 @@ final class SortedCursors implements AutoCloseable {
     /** The number of cursors in a sorted run, chosen so that they fit in a CPU core's cache. */
     private static final int RUN = 2048;
 
-    /** The size of an encoded cursor: family, address and port of client and VIP, and the protocol. */
+    /** The size of an encoded connection key: the client and the VIP (family, address, port), and the protocol. */
     private static final int BYTES = 2 * (1 + 16 + 2) + 1;
 
     private static final IpAddress.Family[] FAMILIES = IpAddress.Family.values();
@@ -37,7 +37,7 @@ final class SortedCursors implements AutoCloseable {
     /** Cursors that sort after this one were dropped because the capacity was exceeded. Empty if none was dropped. */
     private Optional<Cursor> bound = Optional.empty();
 
-    /** A sorted run: its smallest remaining cursor, and the other cursors in encoded form. */
+    /** A sorted sequence of connection keys. {@code head} is the smallest, and the others are still encoded. */
     private record Run(Cursor head, ByteBuffer rest) implements Comparable<Run> {
         @Override
         public int compareTo(Run other) {

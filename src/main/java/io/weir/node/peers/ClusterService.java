@@ -255,7 +255,7 @@ public final class ClusterService implements AutoCloseable {
         return initialSync.behind();
     }
 
-    /** Why this node is excluded from the cluster; empty if it is not. */
+    /** Returns why this node may not join the cluster, which happens if an older node has the same name. */
     Optional<String> exclusion() {
         return membership
                 .olderNamesake()

@@ -92,7 +92,7 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
         }
     }
 
-    /** A one-line note for the revision history. */
+    /** Describes this update in one line, for {@code weir history}. */
     String summary() {
         if (changed.isEmpty()) {
             return "the lists in force are stored";

@@ -122,7 +122,7 @@ final class RevisionRunner implements Runner {
         return ListUpdate.read(running.map(Revision::text).orElse(""), StoredList.usedBy(present()), lists, self);
     }
 
-    /** Applies new node-specific settings together with the running revision. */
+    /** Applies new node-specific settings, and keeps the proxies and shared settings of the running revision. */
     void runWith(Desired own) {
         engine.replace(completed(own));
     }

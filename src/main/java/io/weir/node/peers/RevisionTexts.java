@@ -22,7 +22,6 @@ import java.util.Optional;
  */
 record RevisionTexts(RevisionRunner runner, String self) {
 
-    /** A revision text and the configuration that it produces. */
     record Built(String text, Desired desired) {}
 
     /**

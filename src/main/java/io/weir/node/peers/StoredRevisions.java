@@ -66,8 +66,8 @@ public record StoredRevisions(
     }
 
     /**
-     * Finds the revision that this node starts with, without writing anything. If the node has never had a revision,
-     * the file's proxies become the first one.
+     * Finds the configuration revision with which this node starts, without writing anything. If the node has never had
+     * a revision, the proxies in its configuration file become the first revision.
      *
      * @throws ConfigException if the node cannot run the revision
      * @throws IllegalStateException if the revision is lost or cannot be read

@@ -65,7 +65,7 @@ public final class MissingVips {
                 && snapshot.settings()
                         .filter(settings -> settings.bgp().enabled())
                         .isPresent()) {
-            return List.of(); // all VIPs are routed to this host
+            return List.of(); // with BGP, the VIPs are routed to this host and need not be assigned to it
         }
         boolean speaks = speaksVrrp.getAsBoolean();
         hasSeenVrrp |= speaks;

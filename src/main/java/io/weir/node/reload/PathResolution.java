@@ -16,7 +16,7 @@ import java.util.stream.StreamSupport;
  * The directory entries that the kernel reads to find a file (path_resolution(7)). The path can lead to another file
  * only after one of these entries has changed.
  *
- * @param entries entries of directories whose own paths contain no symbolic links
+ * @param entries the entries, each with the symlink-free path of its directory
  */
 public record PathResolution(Set<DirectoryEntry> entries) {
 

@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies a new configuration to a running node: completely or not at all, and one reload at a time. The configuration
- * comes from the file or from a caller of the admin API. A reload reverts changes that were made through the API.
- * Drains, forced health, forced circuits and detached interfaces are not part of the configuration and stay.
+ * Applies a new configuration to a running node. Reloads are atomic, and run one at a time. The configuration comes
+ * from the file or from a caller of the admin API. A reload reverts configuration changes that were made through the
+ * API. It keeps runtime state: drains, forced health, forced circuit breakers and detached interfaces.
  */
 public final class Reload {
 

@@ -88,7 +88,7 @@ public final class ReloadRecord {
         write(configuration(file), List.of(ConfigText.compact(desired)));
     }
 
-    /** The file with the configuration that the node was started with, or loaded last. */
+    /** Returns the path of the saved copy of the configuration that the node loaded most recently. */
     public static Path configuration(Path record) {
         return record.resolveSibling(record.getFileName() + ".edn");
     }

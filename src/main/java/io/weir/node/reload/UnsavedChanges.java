@@ -36,7 +36,7 @@ public final class UnsavedChanges {
         isReloading = now;
     }
 
-    /** The changes from the running configuration to the file; empty if the node has no file or uses revisions. */
+    /** Returns how the file differs from the running configuration; empty without a file, or with revisions. */
     public synchronized Optional<List<Change>> toFile() {
         Desired present = running.get();
         if (!isReloading && file.isPresent() && !compared.equals(Optional.of(present))) {

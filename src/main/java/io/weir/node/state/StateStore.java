@@ -164,7 +164,7 @@ public final class StateStore implements AutoCloseable {
         inheritedDrains.retainAll(decided.drains().keySet());
         decided.inherited().addAll(inheritedDrains);
         if (decided.equals(StoredState.empty()) && !decisions.exists()) {
-            decisions.clearFailure(); // a node with nothing to store needs no writable directory
+            decisions.clearFailure(); // there is nothing to store, so an earlier write error no longer matters
         } else {
             decisions.write(decided);
         }
@@ -188,12 +188,12 @@ public final class StateStore implements AutoCloseable {
         }
     }
 
-    /** Why state would be lost at a restart, or was lost at this start. */
+    /** Returns why the state cannot be saved, or why it could not be restored at startup; empty if all is well. */
     public Optional<String> trouble() {
         return decisions.trouble().or(observations::failure);
     }
 
-    /** Stores the final state. After a failed start, leaves the files as they were. */
+    /** Stores the final state. If the node failed to start, leaves the state files as they were. */
     @Override
     public void close() {
         closed.countDown();

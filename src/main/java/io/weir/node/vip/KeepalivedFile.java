@@ -78,7 +78,7 @@ public final class KeepalivedFile {
         return fifos;
     }
 
-    /** The interface of each address, except for addresses on a macvlan that keepalived creates. */
+    /** Returns the interface of each VIP. Omits the VIPs that keepalived puts on its own macvlan. */
     public Map<IpAddress, String> devices() {
         Map<IpAddress, String> found = new LinkedHashMap<>();
         instances.forEach((address, instance) -> {

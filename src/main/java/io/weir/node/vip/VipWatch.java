@@ -72,7 +72,7 @@ public final class VipWatch implements AutoCloseable {
         return roles.all();
     }
 
-    /** Why keepalived's reports do not arrive; empty if no problem is known. */
+    /** Returns why keepalived's role reports do not reach this node; empty if no problem is known. */
     public Optional<String> trouble() {
         return fifo.flatMap(NotifyFifo::trouble).or(() -> missingReports.filter(_ -> !isReported));
     }
