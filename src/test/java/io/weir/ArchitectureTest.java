@@ -121,7 +121,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void the_apis_statistics_and_commands_do_not_use_engine_internals() {
+    void the_api_stats_and_cli_packages_do_not_use_engine_internals() {
         noClasses()
                 .that()
                 .resideInAnyPackage("io.weir.admin..", "io.weir.api..", "io.weir.stats..", "io.weir.cli.commands..")
@@ -138,7 +138,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void every_package_has_a_rule_and_a_description() {
+    void every_package_has_a_dependency_rule_and_a_package_info_file() {
         assertThat(WEIR.stream().map(ArchitectureTest::topLevel).filter(name -> !name.isEmpty()))
                 .hasSameElementsAs(MAY_USE.keySet());
         assertThat(WEIR.stream().map(JavaClass::getPackageName).distinct())

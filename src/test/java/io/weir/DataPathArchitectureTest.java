@@ -52,7 +52,7 @@ final class DataPathArchitectureTest {
 
     private static final Pattern STATE = Pattern.compile("\\b(FLOW_\\w+)");
 
-    /** The code without comments, by its path below {@code bpf/}. */
+    /** Maps the path of each file in {@code bpf/} to its source code without comments. */
     private static final Map<String, String> SOURCES = new TreeMap<>();
 
     @BeforeAll

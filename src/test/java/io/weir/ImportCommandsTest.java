@@ -46,7 +46,7 @@ class ImportCommandsTest {
     }
 
     @Test
-    void import_reports_breakage_by_exit_code_and_prints_only_the_configuration_to_stdout() throws IOException {
+    void the_import_command_reports_breaking_changes_in_its_exit_code() throws IOException {
         assertThat(weir("import", file("good", KEEPALIVED))).isZero();
         assertThat(ConfigFile.parse(out.toString(), "").proxies()).hasSize(1);
         assertThat(err.toString()).contains("vrrp_instance one", "weir_ready").doesNotContain("virtual_server");
@@ -60,7 +60,7 @@ class ImportCommandsTest {
     }
 
     @Test
-    void import_vrrp_prints_only_the_new_keepalived_file_and_needs_an_instance() throws IOException {
+    void the_import_command_with_the_vrrp_option_prints_only_the_new_keepalived_file() throws IOException {
         assertThat(weir("import", "--vrrp", file("good", KEEPALIVED))).isZero();
         assertThat(out.toString())
                 .contains("vrrp_instance one", "weir_ready")

@@ -117,7 +117,7 @@ class LauncherBuildTest {
             """;
 
     @Test
-    void package_files_are_world_readable_and_correct_for_any_umask_and_maintainer_name(@TempDir Path directory)
+    void package_metadata_is_correct_with_a_strict_umask_and_an_unusual_maintainer_name(@TempDir Path directory)
             throws Exception {
         String script = """
                 umask 077

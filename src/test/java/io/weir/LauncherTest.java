@@ -237,8 +237,8 @@ class LauncherTest {
                 "chown 65534 $ROOT                     | weir belongs to nobody",
                 "chmod 777 $1                          | belongs to root and has the mode 777"
             })
-    void root_refuses_a_source_tree_that_other_users_can_modify(String change, String said, @TempDir Path tree)
-            throws Exception {
+    void as_root_the_launcher_refuses_a_source_tree_that_other_users_can_modify(
+            String change, String said, @TempDir Path tree) throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         Ended ended = checkTree(tree, change);
         assertThat(ended.status()).isEqualTo(1);
@@ -249,7 +249,8 @@ class LauncherTest {
     }
 
     @Test
-    void root_accepts_a_source_tree_owned_by_root_or_by_the_sudo_user(@TempDir Path tree) throws Exception {
+    void as_root_the_launcher_accepts_a_source_tree_owned_by_root_or_the_sudo_user(@TempDir Path tree)
+            throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         assertThat(checkTree(tree, "").output()).isEqualTo("built\n");
         String sudo = "chown -R 1000:1000 $ROOT; chmod -R g+w $ROOT; SUDO_UID=1000 SUDO_GID=1000";
@@ -257,7 +258,8 @@ class LauncherTest {
     }
 
     @Test
-    void root_accepts_any_source_tree_inside_a_root_only_directory(@TempDir Path tree) throws Exception {
+    void as_root_the_launcher_accepts_any_source_tree_inside_a_root_only_directory(@TempDir Path tree)
+            throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         assertThat(checkTree(tree, "chown -R 1000:1000 $ROOT; chmod 700 $1").output())
                 .isEqualTo("built\n");
@@ -266,8 +268,8 @@ class LauncherTest {
     /** The source tree contains only the launcher, so "No such file" shows that the ownership check passed. */
     @ParameterizedTest
     @CsvSource({"CI=true, No such file", "CI=, root does not run what others may change"})
-    void root_accepts_a_source_tree_of_any_owner_in_a_ci_container(String variable, String said, @TempDir Path tree)
-            throws Exception {
+    void as_root_the_launcher_accepts_a_source_tree_of_any_owner_in_a_ci_container(
+            String variable, String said, @TempDir Path tree) throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         String script = "chmod 755 $1; mkdir $1/bpf $1/src; touch $1/pom.xml; cp weir $1/weir; chown -R 1000:1000 $1/*;"
                 + " env -u SUDO_UID " + variable + " $1/weir build 2>&1";

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The scripts of the Debian package, in a fake root directory, with stub commands that record their arguments. */
+/** Runs the Debian maintainer scripts in a fake root directory, with stub commands that record their arguments. */
 class MaintainerScriptsTest {
 
     private static final String NOTE = "echo \"$(basename \"$0\") $*\" >>\"$CALLS\"\n";
@@ -159,7 +159,7 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"'', true", "';; ', false"})
-    void a_removal_detaches_the_configured_pin_path_unless_it_is_commented_out(String before, boolean isTaken)
+    void package_removal_uses_the_configured_pin_path_unless_that_line_is_commented_out(String before, boolean isTaken)
             throws Exception {
         Path pins =
                 Files.createDirectories(host.resolve("sys/fs/bpf/other/links")).getParent();
@@ -171,7 +171,7 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"active, true", "inactive, false"})
-    void a_refused_removal_leaves_the_service_as_it_was(String state, boolean starts) throws Exception {
+    void an_aborted_package_removal_leaves_the_service_unchanged(String state, boolean starts) throws Exception {
         assertThat(run("prerm", Map.of("STATE", state, "WEIR", "1"), "remove")).isOne();
         assertThat(changes().contains("systemctl start weir.service")).isEqualTo(starts);
         assertThat(host.resolve("output")).content().contains("the package stays");

@@ -63,7 +63,7 @@ final class ManualTest {
                 .allSatisfy(file -> assertThat(file).isRegularFile());
     }
 
-    /** {@code src/test/machines/guides.sh} runs the commands in these guides. */
+    /** Lists the guides whose commands are tested by {@code src/test/machines/guides.sh}. */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The package's script that redirects the access log's default path to /var/log/weir. */
+/** Tests the package's script that redirects the access log's default path to /var/log/weir. */
 class MoveLogsTest {
 
     @TempDir

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class OutputTest {
 
     @Test
-    void a_full_disk_is_a_failure() throws Exception {
+    void the_program_fails_if_its_output_goes_to_a_full_disk() throws Exception {
         try (Program weir = Program.start(List.of("bash", "-c", "\"$@\" >/dev/full", "-"), "--version")) {
             assertThat(weir.exitCode()).isEqualTo(1);
             assertThat(weir.output()).startsWith("weir: cannot write the output");
@@ -17,7 +17,7 @@ class OutputTest {
     }
 
     @Test
-    void a_closed_pipe_is_not_a_failure() throws Exception {
+    void the_program_succeeds_if_its_output_pipe_is_closed() throws Exception {
         try (Program weir = Program.start(List.of("bash", "-o", "pipefail", "-c", "\"$@\" | true", "-"), "--version")) {
             assertThat(weir.exitCode()).isZero();
             assertThat(weir.output()).isEmpty();

@@ -36,7 +36,7 @@ class ProgramApiTest {
     }
 
     @Test
-    void subscribe_routes_is_unsupported_by_default_in_older_implementations() {
+    void the_default_implementation_of_route_subscription_throws_unsupported() {
         Proxies earlier = (Proxies) Proxy.newProxyInstance(
                 Proxies.class.getClassLoader(), new Class<?>[] {Proxies.class}, InvocationHandler::invokeDefault);
 

@@ -88,7 +88,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void a_second_node_on_the_same_interfaces_fails_with_one_line_that_names_the_first() throws Exception {
+    void a_second_node_on_the_same_interfaces_fails_with_an_error_that_names_the_first_node() throws Exception {
         execute("ip -n " + NAMESPACE + " link add back type veth peer name behind");
         execute("ip -n " + NAMESPACE + " link set back up");
         execute("ip -n " + NAMESPACE + " link set behind up");

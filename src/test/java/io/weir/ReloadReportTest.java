@@ -38,7 +38,7 @@ class ReloadReportTest extends ReloadFixture {
     }
 
     @Test
-    void the_record_has_the_result_of_the_last_reload() {
+    void the_reload_record_contains_the_result_of_the_last_reload() {
         Path record = directory.resolve("record");
         assertThat(ReloadRecord.read(record)).isEmpty();
         reload();

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 class ReloadTest extends ReloadFixture {
 
     @Test
-    void an_unchanged_file_writes_nothing() {
+    void reloading_an_unchanged_file_writes_nothing_to_the_data_path() {
         assertThat(reload()).isEmpty();
         assertThat(dataplane.writes).isEmpty();
         assertThat(count(ReloadCounts.Result.UNCHANGED)).isEqualTo("1");
@@ -131,7 +131,7 @@ class ReloadTest extends ReloadFixture {
     }
 
     @Test
-    void the_stats_flag_overrides_the_file() {
+    void the_stats_command_line_flag_overrides_the_configuration_file() {
         operations.enableStatistics(true);
 
         assertThat(reload.run("test", new ConfigSource(file, true, UnaryOperator.identity())::read))
@@ -194,7 +194,7 @@ class ReloadTest extends ReloadFixture {
     }
 
     @Test
-    void a_reload_that_changes_only_an_option_reaches_the_listener() {
+    void a_reload_applies_a_changed_listener_option_even_if_nothing_else_changed() {
         String routed = WEB.replace(
                 ":default-target",
                 ":sni-routes [{:sni-hostname \"a.example\" :target {:ip \"10.0.0.3\" :port 1}}] %s :default-target");

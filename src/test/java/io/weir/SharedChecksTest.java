@@ -48,7 +48,7 @@ class SharedChecksTest {
     private Fabric fabric;
     private TargetServers servers;
 
-    /** The servers of all targets: one port on every loopback address. */
+    /** A server that listens on one port of every loopback address, and so stands in for all targets. */
     private static final class TargetServers implements AutoCloseable {
         private final ServerSocket listener;
         private final ExecutorService accepting =

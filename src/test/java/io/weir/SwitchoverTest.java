@@ -220,7 +220,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void an_unreadable_file_does_not_consume_the_join_token() {
+    void setup_does_not_use_up_the_join_token_if_the_file_to_import_is_unreadable() {
         List<Object> tokens = new ArrayList<>();
         services = with("join", arguments -> tokens.add(arguments[1]));
         assertThat(setup("--from", etc.resolve("none.cfg").toString(), "--join", "192.0.2.252", "--token", "00"))
@@ -299,7 +299,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void undo_changes_nothing_if_a_copy_is_missing_or_the_record_is_damaged() throws IOException {
+    void undo_changes_nothing_if_a_backup_is_missing_or_the_setup_record_is_damaged() throws IOException {
         switchOver();
         Files.delete(etc.resolve("keepalived/keepalived.conf.old"));
         assertThat(setup("--undo")).isOne();

@@ -28,7 +28,7 @@ record Addresses(int family, byte[] client, byte[] vip, byte[] target) {
         return family == 4;
     }
 
-    /** These flows as their target sees them in full NAT, with translated source addresses. */
+    /** Returns the same flows as a target sees them in full NAT mode, with translated source addresses. */
     Addresses translated() {
         return new Addresses(family, bytes(v4() ? "172.17.0.0" : "fd21::"), vip, target);
     }

@@ -16,8 +16,7 @@ public final class Bench {
     private Bench() {}
 
     /**
-     * Exits with 0 if all parts could be measured, whether their goals were reached or not; with 1 if a part failed; with 2 for a
-     * usage error.
+     * Exits with 0 if all benchmarks ran, even if they missed their goals, 1 if one failed, and 2 for a usage error.
      */
     public static void main(String[] arguments) {
         try {

@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Measures the cost of several active nodes, and what clients notice when one of four nodes leaves. */
+/** Measures a BGP/ECMP cluster: the CPU cost of several active nodes, and the effect on clients when one leaves. */
 final class Bgp implements Part {
 
     private static final int CONNECTIONS = 10_000;

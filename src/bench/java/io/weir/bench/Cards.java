@@ -50,8 +50,8 @@ final class Cards implements Part {
     }
 
     /**
-     * Runs the script, whose messages go to our standard error. Each output line has a contender, packets per second
-     * and nanoseconds per packet.
+     * Runs cards.sh and parses its output. Each line has the name of a load balancer, its packets per second, and its
+     * nanoseconds per packet.
      */
     private void measure(int rounds) throws IOException, InterruptedException {
         Path script = Path.of(System.getProperty("weir.root", "."), "src", "test", "kernels", "cards.sh");

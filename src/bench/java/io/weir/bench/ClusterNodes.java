@@ -28,7 +28,7 @@ final class ClusterNodes implements Part {
      */
     private static final int INTERVALS_TO_DEATH = 2 + 1 + 3 * 2;
 
-    /** The headers of a segment and of its acknowledgment: Ethernet, IP, and TCP with timestamps. */
+    /** The header bytes of one TCP segment plus its ACK. Each has 66 bytes of Ethernet, IP and TCP with timestamps. */
     private static final int HEADERS = 2 * 66;
 
     private static final int IDLE_NODES = 5;

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Runs BPF programs on generated packets (driver.bpf.c) and measures the time for one packet. The result includes the driver's
- * own time.
+ * Runs BPF programs on packets that driver.bpf.c generates, and measures the time per packet. The result includes the
+ * time to generate the packet.
  */
 final class Driver implements AutoCloseable {
 

@@ -88,7 +88,7 @@ final class Forwarding implements Part {
         void with(FrameSource source) throws Exception;
     }
 
-    /** One measurement. All calls come from a thread in the load balancer's namespace. */
+    /** Runs the measurements. All its methods must be called in the load balancer's network namespace. */
     private record Measurement(
             Router router,
             Generator generator,

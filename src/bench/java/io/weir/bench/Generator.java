@@ -71,12 +71,12 @@ final class Generator implements AutoCloseable {
         plan.set("random", 88172645463325252L);
     }
 
-    /** Sends for a time, on the processor of the calling thread. */
+    /** Sends frames until {@code seconds} of CPU time have been used. */
     Burst send(FrameSource source, Core core, double seconds) {
         return send(source, core, seconds, Long.MAX_VALUE);
     }
 
-    /** Sends for a time, or until this many frames were sent. */
+    /** Sends frames until {@code seconds} of CPU time have been used or {@code most} frames have been sent. */
     Burst send(FrameSource source, Core core, double seconds, long most) {
         long sunk = sunk();
         long sent = 0;

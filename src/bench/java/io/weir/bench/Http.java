@@ -25,7 +25,7 @@ final class Http implements Part {
     private static final String WEIR_TC = "weir TC";
     private static final String HAPROXY = "HAProxy";
 
-    /** The ports on which nginx expects plain HTTP, and HTTP after a PROXY header. */
+    /** The port on which nginx expects plain HTTP. On the next port, it expects a PROXY protocol header first. */
     static final int HTTP = 8080;
 
     static final int WITH_HEADER = 8081;
@@ -82,7 +82,7 @@ final class Http implements Part {
         bulk(site, contenders, effort, rows);
     }
 
-    /** The address at which a client reaches the service through a contender. */
+    /** A load balancer under test, with the addresses and ports that wrk and iperf3 connect to. */
     private record Contender(Lane lane, String address, int port, String bulkAddress, int bulkPort) {}
 
     private static void direct(Site site, Map<String, Contender> contenders) {
@@ -216,7 +216,7 @@ final class Http implements Part {
                 .noting(String.format(Locale.ROOT, "an XDP program that only passes adds %.1f µs", added(cpu, PASS))));
     }
 
-    /** The processor time that a contender adds to plain routing in the same round. */
+    /** Returns how much more CPU time a load balancer uses than plain routing does in the same round. */
     private static double added(Row cpu, String contender) {
         return Math.max(
                 0,

@@ -13,7 +13,7 @@ final class LargeConfig {
     static final int ROUTES = 10_000;
     static final int TARGETS = 1_000;
 
-    /** The proxy that has all routes and the large group. Its listener is that of {@link Addresses#V4}. */
+    /** The name of the proxy with 10,000 routes and 1,000 targets. It listens on the VIP of {@link Addresses#V4}. */
     static final String MAIN = "main";
 
     private LargeConfig() {}

@@ -155,7 +155,7 @@ final class Packets implements Part {
     enum Way {
         TO_TARGET("to the target"),
         TO_CLIENT("to the client"),
-        /** A packet and its reply in alternation, as in most connections. */
+        /** Requests and replies alternate, as in most real connections. */
         BOTH("both in turn");
 
         final String text;

@@ -53,7 +53,7 @@ final class Prototype implements AutoCloseable {
         return object.program("prototype");
     }
 
-    /** The prototype's table, with two entries per flow. */
+    /** Returns the NAT table, which has two entries per flow. */
     BpfMap entries() {
         return object.map("nat_entries");
     }

@@ -77,7 +77,7 @@ final class Router implements AutoCloseable {
         }
     }
 
-    /** Does work in a namespace. */
+    /** Runs a task in the named network namespace. */
     <T> T inside(String role, Callable<T> work) throws Exception {
         return NetworkNamespace.run(namespaces.path(role), work);
     }
@@ -121,7 +121,7 @@ final class Router implements AutoCloseable {
         return nearest;
     }
 
-    /** The index of an interface. Call it inside the namespace. */
+    /** Returns the index of an interface in the calling thread's network namespace. */
     static int index(String name) {
         return NetworkInterfaces.index(name).orElseThrow(() -> new IllegalStateException("no interface " + name));
     }

@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One line of the report: the same measurement for each contender.
+ * One row of the report, with the results of one measurement for each load balancer (contender).
  *
- * @param unit the unit of the samples, as in "ns a packet"
- * @param values the samples by contender, in the order of the table
- * @param note an explanation for the reader, or empty
+ * @param unit the unit of the samples, such as "ns a packet"
+ * @param values the samples of each load balancer, in column order
+ * @param note a remark to print with the row, or empty
  */
 record Row(String name, String unit, Map<String, Samples> values, List<Goal> goals, String note) {
 
@@ -50,7 +50,7 @@ record Row(String name, String unit, Map<String, Samples> values, List<Goal> goa
         return of(contender).median();
     }
 
-    /** The ratio of one contender's value to that of another. */
+    /** Returns the ratio between the results of two load balancers. */
     double ratio(String contender, String other) {
         return of(contender).ratioTo(of(other));
     }

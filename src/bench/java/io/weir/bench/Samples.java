@@ -18,7 +18,7 @@ record Samples(double... values) {
         return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
     }
 
-    /** The value that this share of the samples does not exceed, for example 0.99. */
+    /** Returns a quantile of the samples. For example, 0.99 gives the 99th percentile. */
     double quantile(double share) {
         double[] sorted = sorted();
         return sorted[Math.max(0, (int) Math.ceil(share * sorted.length) - 1)];

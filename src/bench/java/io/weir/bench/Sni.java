@@ -68,7 +68,7 @@ final class Sni implements Part {
         }
     }
 
-    /** The results of all rounds, by contender. */
+    /** The results of all rounds for each load balancer. */
     private record Rounds(Map<String, List<Result>> results) {
 
         static Rounds take(

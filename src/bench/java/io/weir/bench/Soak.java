@@ -23,8 +23,8 @@ final class Soak {
     private static final int CONNECTIONS = 100;
 
     /**
-     * A busy loop. Each runs in its own session and sets that session's niceness, because with autogroup scheduling a
-     * process's niceness only counts within its session (sched(7)).
+     * A shell script that keeps one CPU busy. It also sets the niceness of its autogroup, because a process's own
+     * niceness has no effect on other sessions when autogroup scheduling is enabled (see sched(7)).
      */
     private static final String LOOP =
             "if [ -e /proc/self/autogroup ]; then echo \"$1\" >/proc/self/autogroup; fi; while :; do :; done";

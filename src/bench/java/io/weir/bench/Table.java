@@ -4,7 +4,7 @@ import java.io.PrintStream;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Prints rows as a text table. Rows with the same unit and contenders share a heading. */
+/** Prints results as a text table. Rows with the same unit and columns share a heading. */
 final class Table {
 
     private static final int NAME = 48;

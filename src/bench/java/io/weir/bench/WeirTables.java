@@ -47,13 +47,13 @@ import java.util.stream.Stream;
 /** The data path with one listener and one target in each family. Its maps have the content that the node would write. */
 final class WeirTables implements AutoCloseable {
 
-    /** The number of slots in the group's table, as used for 1,000 targets. */
+    /** The size of the Maglev lookup table. Weir would choose this size for 1,000 targets. */
     private static final int SLOTS = 65537;
 
     /** A target group's offset in the members map is its offset in the slots map divided by this number. */
     private static final int SLOTS_A_MEMBER = 16;
 
-    /** The name of the listener. */
+    /** The name of the single proxy in these tables. */
     static final String PROXY = "web";
 
     static final int TCP = 6;
@@ -91,7 +91,7 @@ final class WeirTables implements AutoCloseable {
         return new WeirTables(new Sizes(connections, false, connections), wire, TCP);
     }
 
-    /** Tables with the totals and events that {@code :stats-enabled} switches on. */
+    /** Creates tables with traffic counters and flow events enabled, as with {@code :stats-enabled}. */
     static WeirTables withStatistics(int connections, Wire wire) {
         return new WeirTables(new Sizes(connections, true), wire, TCP);
     }
@@ -145,7 +145,7 @@ final class WeirTables implements AutoCloseable {
         return ShadowTables.of(objects, wire.hz(), () -> proxies);
     }
 
-    /** Adds established flows, last seen now. */
+    /** Adds established flows whose last packet was at time {@code jiffies}. */
     void installFlows(Addresses net, int count, long jiffies) {
         installFlows(net, count, jiffies, Optional.empty());
     }
@@ -186,7 +186,7 @@ final class WeirTables implements AutoCloseable {
         }
     }
 
-    /** Adds established flows of direct server return by MAC address. */
+    /** Adds established flows that use layer-2 direct server return. */
     void installDirectFlows(Addresses net, int count, long jiffies) {
         try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
             table.add(net, protocol, count, net.v4() ? 0 : 1, 0, jiffies, flow -> {

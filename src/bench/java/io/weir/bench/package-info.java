@@ -1,5 +1,6 @@
 /**
- * The benchmarks. They compare Weir with other load balancers in one run, and report a table and JSON. Includes a packet
- * generator and the prototype that the data path is compared with. May use all other packages.
+ * Benchmarks that compare Weir with other load balancers in the same run, and report the results as text and JSON. They
+ * include a packet generator, and a minimal BPF load balancer (the prototype) as a baseline. This package may depend on
+ * all other packages.
  */
 package io.weir.bench;

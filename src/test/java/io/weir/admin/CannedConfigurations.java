@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/** A fake with one revision and one peer that differs. It records the result of a change, but applies nothing. */
+/** A fake store with one configuration revision, and a peer that runs another. It only records changes. */
 public final class CannedConfigurations implements Configurations, Revisions {
 
     private static final Revision FIRST = Revision.of(

@@ -93,7 +93,7 @@ class HiddenSecretsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"s3cret]", "]\"s3cret\"", "s3cret\"]", "12s3cret]", "“s3cret”]", "#s3cret 1]"})
-    void a_mistyped_argument_of_a_program_is_not_quoted(String end) {
+    void a_syntax_error_in_a_check_command_does_not_reveal_its_arguments(String end) {
         assertThatThrownBy(() -> withCommands("\"db\" [\"/bin/check\" " + end))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageNotContaining("s3cret");

@@ -31,7 +31,7 @@ class RefusedCallsTest {
     }
 
     @Test
-    void a_flood_of_one_reason_does_not_suppress_the_log_line_of_another() {
+    void a_flood_of_one_kind_of_refusal_does_not_suppress_the_logging_of_other_kinds() {
         refused.add(Reason.WRONG_KEY, STRANGER);
         refused.add(Reason.FOREIGN_ADDRESS, IpAddress.parse("2001:db8::7"));
         assertThat(log)

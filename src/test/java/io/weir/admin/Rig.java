@@ -101,7 +101,7 @@ public final class Rig implements AutoCloseable {
     public final Map<Endpoint, TargetLatencies> latencies = new ConcurrentHashMap<>();
     public final Feed<FlowEvent> events = new Feed<>();
     public final Feed<Sourced<FlowEvent>> sourced = new Feed<>();
-    /** Finished lookups of host names. */
+    /** Tests publish the results of DNS lookups through this feed. */
     public final Feed<NameStatus> lookups = new Feed<>();
     /** The active connections of each target in the data path's counters. */
     public final AtomicLong active = new AtomicLong();
@@ -109,10 +109,8 @@ public final class Rig implements AutoCloseable {
     /** The addresses of this host. */
     public Predicate<IpAddress> isOwn = IpAddress::isLoopback;
 
-    /** Counts the refused requests. */
     public final RefusedCalls refused = new RefusedCalls();
 
-    /** The state of the cluster. */
     public final CannedCluster cluster = new CannedCluster();
 
     public final CannedConfigurations configurations =
@@ -317,7 +315,7 @@ public final class Rig implements AutoCloseable {
         }
     }
 
-    /** Health checks that succeed for all targets of the proxy "web", and one known host name. */
+    /** Fake health checks and DNS: every target of the proxy "web" is healthy, and one host name resolves. */
     private record Canned(Feed<NameStatus> lookups, Map<ProxyTarget, Set<NodeId>> elsewhere) implements Probes {
         private static final NameStatus NAME = new NameStatus(
                 "app.example",
@@ -404,7 +402,6 @@ public final class Rig implements AutoCloseable {
         }
     }
 
-    /** The number of connections in the table. */
     public int openConnections() {
         return flows.table.size();
     }

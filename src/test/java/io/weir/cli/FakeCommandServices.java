@@ -58,7 +58,7 @@ public final class FakeCommandServices implements CommandServices {
         return Map.of();
     }
 
-    /** The answer to every question. Empty simulates a missing terminal. */
+    /** The simulated user's answer to every prompt. Empty means that there is no terminal. */
     public Optional<String> answer = Optional.empty();
 
     public String asked = "";

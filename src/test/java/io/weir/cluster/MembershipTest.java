@@ -204,7 +204,7 @@ class MembershipTest {
     }
 
     @Test
-    void facts_from_a_second_node_with_a_members_name_are_dropped() throws IOException {
+    void frames_from_a_second_node_that_uses_the_name_of_a_member_are_dropped() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             Set<Byte> heard = ConcurrentHashMap.newKeySet();
             fabric.start(1);
@@ -229,7 +229,7 @@ class MembershipTest {
     }
 
     @Test
-    void gossip_reaches_all_nodes_and_facts_reach_only_their_addressee() throws IOException {
+    void gossip_reaches_all_nodes_but_a_direct_frame_reaches_only_its_recipient() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             Set<String> heard = ConcurrentHashMap.newKeySet();
             for (int i = 1; i <= 3; i++) {

@@ -34,7 +34,7 @@ class RosterTest {
     }
 
     @Test
-    void a_node_joins_once() {
+    void adding_a_node_twice_causes_only_one_join_event() {
         assertThat(peers.added(LB2, BOOT, HERE, 0)).containsExactly(new Joined(LB2, BOOT, HERE));
         assertThat(peers.added(LB2, BOOT, HERE, 0)).isEmpty();
         assertThat(peers.address(LB2)).contains(HERE);

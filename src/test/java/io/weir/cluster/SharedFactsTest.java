@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Three nodes on loopback, each with its own engine and membership. */
+/** Tests the sharing of target state (health, drains and circuit breakers) between three nodes on loopback. */
 class SharedFactsTest {
 
     private static final Endpoint ENDPOINT = MemoryDataplane.FIRST;
@@ -41,7 +41,7 @@ class SharedFactsTest {
     private final List<Node> nodes = new ArrayList<>();
     private Fabric fabric;
 
-    /** A node with the components that are needed to share facts. */
+    /** A node with only the components that are needed to share target state. */
     private static final class Node implements AutoCloseable {
         private final AtomicLong connections = new AtomicLong();
         private final Set<ProxyTarget> checkedAnew = ConcurrentHashMap.newKeySet();

@@ -108,7 +108,7 @@ class ChangesTest {
 
     @ParameterizedTest
     @MethodSource("rows")
-    void each_value_that_differs_is_one_line(String before, String after, List<String> lines) {
+    void a_diff_has_one_line_for_each_changed_value(String before, String after, List<String> lines) {
         List<Change> changes = Changes.between(ConfigFile.parse(before, "before"), ConfigFile.parse(after, "after"));
 
         assertThat(changes)

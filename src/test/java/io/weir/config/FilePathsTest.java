@@ -22,7 +22,7 @@ class FilePathsTest {
     }
 
     @Test
-    void every_setting_that_names_a_file_is_found() {
+    void the_list_of_file_path_settings_is_complete() {
         assertThat(FilePaths.of(with(ALL).settings()))
                 .containsOnlyKeys(
                         "settings.pin-path",
@@ -39,7 +39,7 @@ class FilePathsTest {
     }
 
     @Test
-    void each_changed_file_path_is_refused_under_its_key() {
+    void each_changed_file_path_causes_an_error_that_names_its_setting() {
         assertThat(FilePaths.moved(with(""), with(ALL))).hasSize(9);
         assertThat(FilePaths.moved(with(ALL), with(ALL.replace("\"log\"", "\"/etc/cron.d/x\""))))
                 .containsOnlyKeys("settings.access-log.path")

@@ -52,7 +52,7 @@ final class PublishedExamplesTest {
                         assertThat(desired.proxies().getFirst().sniRoutes()).isNotEmpty());
     }
 
-    /** Completes a fragment to the smallest valid configuration. The name of its folder is the kind of fragment. */
+    /** Embeds an example fragment in a minimal valid configuration. The file's folder tells where the fragment goes. */
     private static String complete(Path file) {
         String text = TestFiles.read(file);
         return switch (file.getParent().getFileName().toString()) {

@@ -91,7 +91,7 @@ final class RunConditionsTest {
         "':keyring-file \"/etc/weir/keyring\"', false",
         "':insecure true', false"
     })
-    void an_unprotected_cluster_parses_but_is_not_runnable(String keys, boolean refused) {
+    void a_cluster_without_a_keyring_parses_but_is_refused_at_startup(String keys, boolean refused) {
         List<String> refusals = refusals("{:proxies [] :settings {:cluster {:enabled true " + keys + "}}}");
         assertThat(refusals.stream().anyMatch(line -> line.contains("anyone can join")))
                 .isEqualTo(refused);

@@ -36,7 +36,7 @@ class SharedTextTest {
     }
 
     @Test
-    void removing_a_local_setting_keeps_its_neighbours_separated() {
+    void removing_a_setting_from_the_text_leaves_a_space_between_its_neighbours() {
         assertThat(SharedText.of("{:proxies [] :settings {:udp-timeout-sec 9 :pin-path \"/x\":syn-timeout-sec 7}}"))
                 .contains("{:udp-timeout-sec 9 :syn-timeout-sec 7}");
     }

@@ -25,7 +25,7 @@ class SniRoutesInFileTest {
     private final ConfigFile file = ConfigFile.read(FILE, "tls.edn");
 
     @Test
-    void targets_of_sni_routes_are_included_in_hosts_and_warnings() {
+    void targets_of_sni_routes_get_the_same_name_lookups_and_warnings_as_other_targets() {
         assertThat(file.hosts()).containsValue("app.example");
         assertThat(file.warnings())
                 .singleElement()
@@ -50,7 +50,7 @@ class SniRoutesInFileTest {
     }
 
     @Test
-    void adding_the_first_route_or_removing_the_last_is_reported_by_name() {
+    void a_diff_names_the_sni_route_even_if_it_is_the_only_route() {
         Desired with = file.desired();
         Desired without = new Desired(List.of(with.proxies().getFirst().withSniRoutes(List.of())), with.settings());
         assertThat(List.of(Changes.between(without, with), Changes.between(with, without)))

@@ -50,12 +50,12 @@ class StoredListTest {
     }
 
     @Test
-    void an_indented_backup_keeps_its_lists() {
+    void embedded_access_lists_are_found_in_an_indented_backup() {
         assertThat(allowed((TEXT + FORMAT_1).indent(2))).isEqualTo(LIST.all());
     }
 
     @Test
-    void an_empty_list_is_stored_too() {
+    void an_empty_access_list_is_stored() {
         assertThat(allowed(StoredList.attach(TEXT, List.of(StoredList.of(Prefixes.of(List.of(), FILE))))))
                 .isEmpty();
     }

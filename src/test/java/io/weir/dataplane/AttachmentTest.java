@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class AttachmentTest extends KernelDataplaneFixture {
 
     @Test
-    void auto_chooses_tc_for_a_veth_and_every_mode_can_follow_every_other() throws Exception {
+    void attach_mode_of_a_veth_can_be_switched_between_tc_and_both_xdp_modes() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             try (KernelDataplane dataplane = open(settings)) {

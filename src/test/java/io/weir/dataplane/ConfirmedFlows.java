@@ -5,7 +5,7 @@ import io.weir.model.Flow;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Lists all confirmed flows of a data path, in no particular order. */
+/** Lists all flows of a data path except the half-open ones, in no particular order. */
 public final class ConfirmedFlows {
 
     private ConfirmedFlows() {}

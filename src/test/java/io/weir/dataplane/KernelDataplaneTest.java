@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 class KernelDataplaneTest extends KernelDataplaneFixture {
 
     @Test
-    void written_image_is_read_back_after_a_restart() throws Exception {
+    void written_configuration_is_read_back_from_the_maps_after_a_restart() throws Exception {
         Image written = inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -85,7 +85,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void image_is_empty_after_all_entries_are_removed() throws Exception {
+    void in_kernel_configuration_is_empty_after_all_entries_are_removed() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 Image empty = dataplane.read();

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Two data paths with different pin paths on one host. */
+/** Tests two instances of Weir on one host, each with its own directory of pinned BPF objects. */
 @LabTest
 class TwoDataPathsTest {
 

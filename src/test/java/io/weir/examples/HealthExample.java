@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** The health of targets: results of checks, overrides by the operator, and single checks. */
+/** Shows how to watch the health of targets, override it, and run checks on demand. */
 public final class HealthExample {
 
     private HealthExample() {}

@@ -37,7 +37,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void an_earlier_version_gets_the_flows_without_flags_and_stays_in_sync() {
+    void an_older_node_receives_flows_without_close_flags_and_stays_in_sync() {
         nodes.carry(owner, 2);
         owner.setCloseFlags(0, BOTH_FINS);
         nodes.withoutCloseFlags.add(new NodeId("lb-3"));

@@ -151,7 +151,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_frame_of_another_version_is_counted_as_such_and_not_answered() {
+    void a_frame_of_an_unknown_version_is_counted_and_not_answered() {
         nodes.run(Duration.ofSeconds(1));
         long sent = nodes.status(two).peers().get(one.id).sentBytes();
         two.exchange.frame(one.id, new byte[] {1, 2, 3}, 0);

@@ -57,7 +57,7 @@ class FlowFrameTest {
                     .as("what that version gets: " + name)
                     .isEqualTo(sent);
             FlowFrame read = FlowFrameReader.read(sent);
-            if (frame instanceof FlowFrame.BucketSums sums) { // arrays are compared by identity
+            if (frame instanceof FlowFrame.BucketSums sums) { // equals() would compare its arrays by identity
                 assertThat(((FlowFrame.BucketSums) read).counts()).isEqualTo(sums.counts());
                 assertThat(((FlowFrame.BucketSums) read).sums()).isEqualTo(sums.sums());
             } else {
@@ -67,7 +67,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_damaged_frame_is_either_malformed_or_a_valid_frame() {
+    void a_randomly_damaged_frame_is_either_refused_or_parsed_consistently() {
         Seed.times(5_000, random -> {
             byte[] bytes = FlowFrameWriter.write(Flows.frame(random));
             switch (random.nextInt(3)) {

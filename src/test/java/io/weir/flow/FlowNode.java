@@ -21,7 +21,7 @@ final class FlowNode implements Process {
     private final Set<NodeId> earlier;
     private final FlowExchange exchange;
 
-    /** The part of a node that survives its process. */
+    /** The kernel state of a simulated node, which survives a restart of the process. */
     static final class Machine {
         ModelTables tables;
         private final Deque<Event> events = new ArrayDeque<>();

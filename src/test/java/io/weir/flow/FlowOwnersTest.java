@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Which node owns a flow when its packets move to another node, and when nodes leave and return. */
+/** Tests which node owns a flow when its packets move to another node, and when nodes leave and return. */
 class FlowOwnersTest {
 
     private final SideBySide nodes = new SideBySide();

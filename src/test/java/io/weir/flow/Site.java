@@ -64,8 +64,10 @@ final class Site {
     }
 
     /**
-     * @param timeout idle timeout of a flow
-     * @param lagMs time within which each reachable peer knows a new flow
+     * Creates a simulated cluster.
+     *
+     * @param timeout the idle timeout of a flow
+     * @param lagMs the time within which a new flow must be replicated to every reachable peer
      */
     Site(World world, int nodes, Duration timeout, int lagMs) {
         this(world, nodes, timeout, lagMs, Set.of());

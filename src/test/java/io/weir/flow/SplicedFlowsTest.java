@@ -44,7 +44,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void spliced_flows_that_no_peer_supports_count_as_unprotected() {
+    void spliced_flows_count_as_unreplicated_if_no_peer_supports_them() {
         one.open(1);
         one.splice(2, 7);
         nodes.run(MOMENT);

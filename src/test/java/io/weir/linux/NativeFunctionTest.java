@@ -26,7 +26,7 @@ class NativeFunctionTest {
     }
 
     @Test
-    void results_keep_their_width_and_failures_return_errno() {
+    void native_calls_return_untruncated_results_or_a_negative_errno() {
         assertThat(NativeFunction.libc("labs", JAVA_LONG, JAVA_LONG).callErrno(-1L << 40))
                 .isEqualTo(1L << 40);
         assertThat(NativeFunction.libc("htonl", JAVA_INT, JAVA_INT).call(-1)).isEqualTo(-1);

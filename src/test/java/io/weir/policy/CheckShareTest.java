@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests how the cluster chooses the nodes that run a target's health checks. */
 class CheckShareTest {
 
-    /** The expected checkers must never change, because nodes of different versions must choose the same ones. */
+    /** These expected values must never change, because all versions must agree on which nodes check a target. */
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
@@ -34,7 +34,7 @@ class CheckShareTest {
                 "lb-1 lb-2 lb-3 lb-4 lb-5 | 3 | lb-1 lb-3 lb-5",
                 "lb-1 lb-2 lb-3 lb-4 lb-5 | 9 | lb-1 lb-2 lb-3 lb-4 lb-5",
             })
-    void the_chosen_checkers_match_fixed_values(String nodes, int count, String checkers) {
+    void the_choice_of_checking_nodes_is_stable_across_versions(String nodes, int count, String checkers) {
         ProxyTarget target = new ProxyTarget("web", Endpoint.parse("10.0.0.1:80"));
 
         assertThat(CheckShare.checkers(target, names(nodes), count))
@@ -46,7 +46,7 @@ class CheckShareTest {
     }
 
     @Test
-    void the_checkers_do_not_depend_on_the_order_of_the_nodes() {
+    void the_choice_of_checking_nodes_does_not_depend_on_the_order_of_the_nodes() {
         Seed.times(200, random -> {
             List<NodeId> nodes = nodes(1 + random.nextInt(12));
             List<NodeId> shuffled = new ArrayList<>(nodes);
@@ -61,7 +61,7 @@ class CheckShareTest {
     }
 
     @Test
-    void removing_a_node_keeps_the_remaining_checkers() {
+    void removing_a_node_does_not_reassign_the_checks_of_other_nodes() {
         Seed.times(200, random -> {
             List<NodeId> nodes = nodes(3 + random.nextInt(10));
             NodeId gone = nodes.get(random.nextInt(nodes.size()));

@@ -96,7 +96,7 @@ class CircuitLoopTest {
 
     @ParameterizedTest(name = "with {0} connections a second, well again after {1} seconds")
     @CsvSource({"20, 40", "20, 300", "1000, 100", "1, 300", "0.1, 900"})
-    void a_recovered_target_closes_its_circuit_once(double perSecond, int seconds) {
+    void the_circuit_breaker_closes_exactly_once_after_the_target_recovers(double perSecond, int seconds) {
         for (Behavior behavior : Behavior.values()) {
             if (behavior != Behavior.GOOD) {
                 Loop loop = new Loop(perSecond);

@@ -99,7 +99,7 @@ class CircuitTest {
     }
 
     @Test
-    void the_reason_uses_the_singular_for_one_error() {
+    void the_status_message_uses_the_singular_for_one_error() {
         Event error = new Event.Counted(new Sample(1, 1, 1));
         CircuitBreaker strict = new CircuitBreaker(true, 1, 0.5, 3, Duration.ofSeconds(30), 1, Duration.ofMinutes(1));
 
@@ -108,7 +108,7 @@ class CircuitTest {
     }
 
     @Test
-    void an_open_circuit_excludes_the_target_with_the_reason() {
+    void an_open_circuit_breaker_excludes_the_target_and_reports_why() {
         Transition<Circuit> opened = Circuit.CLOSED.on(new Event.Counted(new Sample(7, 7, 5)), BREAKER, 1000);
 
         assertThat(opened.why()).isEqualTo("5 errors in 7 connections within 60000 ms");

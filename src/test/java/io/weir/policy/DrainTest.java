@@ -104,7 +104,7 @@ class DrainTest {
     }
 
     @Test
-    void the_timeout_reason_gives_the_remaining_connections() {
+    void the_message_for_a_timed_out_drain_includes_the_remaining_connections() {
         assertThat(state("DRAINING").on(new Event.Counted(2), DEADLINE).why())
                 .isEqualTo("2 connections were left after 30000 ms");
     }

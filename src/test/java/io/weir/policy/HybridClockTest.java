@@ -58,7 +58,7 @@ class HybridClockTest {
     }
 
     @Test
-    void replacing_a_fact_dated_far_in_the_future_uses_an_even_later_timestamp() {
+    void an_update_to_a_future_dated_value_gets_an_even_later_timestamp() {
         HybridTime farAhead = new HybridTime(9_000_000, 4, TWO);
 
         assertThat(HybridClock.of(ONE).ticked(1_000).after(Optional.of(farAhead)))

@@ -115,10 +115,7 @@ class LeastConnectionsLoopTest {
         double after(int target, double count, double arrivals);
     }
 
-    /**
-     * A deterministic model, so that any oscillation comes from the algorithm: connections arrive and end at steady
-     * rates.
-     */
+    /** A model in which connections open and close at steady rates, so any oscillation is caused by the algorithm. */
     private record Fluid(double... lifetimes) implements Course {
         @Override
         public double after(int target, double count, double arrivals) {

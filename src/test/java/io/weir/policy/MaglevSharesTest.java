@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class MaglevSharesTest {
 
     @Test
-    void every_target_has_its_share_of_the_slots_to_within_one() {
+    void every_target_gets_its_weighted_share_of_the_table_within_one_slot() {
         Seed.times(200, MaglevSharesTest::sharesAreExact);
     }
 

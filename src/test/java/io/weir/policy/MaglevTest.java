@@ -29,7 +29,7 @@ class MaglevTest {
                 .isEqualTo(endpoints(targets, Maglev.slots(targets, weights, 4099)));
     }
 
-    /** If this changes, nodes of different versions choose different targets for the same flow. */
+    /** If the expected values change, nodes of different versions will send the same flow to different targets. */
     @Test
     void the_table_is_the_same_in_every_process_and_version() {
         int[] slots = Maglev.slots(targets(3), new int[] {50, 30, 20}, 4099);
@@ -90,7 +90,7 @@ class MaglevTest {
     /** At most 10 % of all slots move in addition to those that the new weights require. */
     @ParameterizedTest
     @ValueSource(strings = {"50 30 20 > 50 25 25", "50 50 > 60 40", "25 25 25 25 > 25 25 49 1", "1 99 > 50 50"})
-    void changing_a_weight_moves_few_slots_unnecessarily(String change) {
+    void changing_a_weight_moves_hardly_more_slots_than_necessary(String change) {
         int[] before = numbers(change.split(" > ")[0]);
         int[] after = numbers(change.split(" > ")[1]);
         int[] old = Maglev.slots(targets(before.length), before, 16411);

@@ -15,7 +15,7 @@ record Matrix(String text) {
 
     static final String REFUSED = "refused";
 
-    /** Checks each pair. {@code outcome} returns the text of the cell for a state and an event. */
+    /** Compares every cell with {@code outcome}, which returns the actual next state for a state and an event. */
     void check(BiFunction<String, String, String> outcome) {
         List<List<String>> rows = text.lines()
                 .filter(line -> !line.isBlank())

@@ -60,7 +60,7 @@ class SharedFactTest {
 
     @ParameterizedTest
     @EnumSource
-    void nodes_with_the_same_facts_agree_regardless_of_order_and_duplicates(Kind kind) {
+    void nodes_that_receive_the_same_updates_agree_regardless_of_order_and_duplicates(Kind kind) {
         Seed.times(500, random -> {
             List<SharedFact> said = new ArrayList<>();
             for (int i = 0; i < 8; i++) {
@@ -139,14 +139,14 @@ class SharedFactTest {
     }
 
     @Test
-    void the_latest_health_fact_wins() {
+    void the_latest_health_report_wins_a_merge() {
         Health down = new Health(false, "connection refused", at(5, ONE));
         Health up = new Health(true, "", at(6, TWO));
         assertThat(SharedFact.merge(down, up)).isEqualTo(up);
     }
 
     @Test
-    void simultaneous_health_facts_have_the_same_winner_everywhere() {
+    void all_nodes_pick_the_same_of_two_simultaneous_health_reports() {
         Health one = new Health(false, "connection refused", at(5, ONE));
         Health two = new Health(true, "", at(5, TWO));
         assertThat(SharedFact.merge(one, two))
@@ -167,7 +167,7 @@ class SharedFactTest {
     }
 
     @Test
-    void a_stale_drain_does_not_undo_an_undrain() {
+    void an_outdated_drain_message_does_not_override_a_later_undrain() {
         Drain drained = new Drain(at(5, ONE), Duration.ofSeconds(30), Optional.empty());
         Drain undone = new Drain(drained.began(), drained.timeout(), Optional.of(drained.at()));
 

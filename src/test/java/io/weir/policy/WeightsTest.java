@@ -116,7 +116,7 @@ class WeightsTest {
     }
 
     @Test
-    void a_weight_that_rounds_to_zero_keeps_a_nonzero_table_share() {
+    void a_target_whose_weight_rounds_to_zero_still_gets_some_traffic() {
         assertThat(Weights.effective(candidates("99 1-h1")))
                 .satisfiesExactly(large -> assertThat(large.weight()).isEqualTo(100), trial -> {
                     assertThat(trial.weight()).isZero();

@@ -202,7 +202,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void the_request_has_the_path_the_host_and_connection_close() {
+    void the_request_of_an_http_check_has_the_configured_path_and_host() {
         try (FakeServer server = FakeServer.of(answering(status(200)))) {
             checks.run(new Probe(server.endpoint(), check(Type.HTTP, "/up?x=1", Optional.empty(), Optional.empty())));
             checks.run(new Probe(
@@ -251,7 +251,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void type_none_always_passes() {
+    void type_none_checks_always_pass() {
         assertPassed(
                 checks.run(new Probe(closedPort(), check(Type.NONE, "/", Optional.empty(), Optional.empty()))),
                 "not checked");

@@ -208,7 +208,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_forced_check_joins_the_running_check_of_the_same_target() {
+    void a_manual_check_reuses_a_running_check_of_the_same_target() {
         world.answer(TARGET, failed(CheckError.TIMEOUT));
         world.prober.setTargets(one(check(Type.TCP, 60_000, 60_000, 1, 1)));
         world.pass(1001);
@@ -221,7 +221,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_forced_check_counts_but_does_not_shift_the_schedule() {
+    void a_manual_check_affects_the_health_status_but_not_the_schedule() {
         world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 1, 1)));
         world.pass(20_000);
         long phase = world.asked.getLast() % 10_000;
@@ -252,7 +252,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_check_that_began_before_a_reset_cannot_mark_the_target_healthy() {
+    void a_check_that_began_before_a_requested_recheck_cannot_mark_the_target_healthy() {
         world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 3)));
         world.pass(30_000);
         world.prober.checkNow(TARGET);

@@ -58,7 +58,7 @@ class KindsOfChecksTest {
             :type :mysql                                                  | SSH-2.0^                 | false
             :type :postgres                                               | HTTP/1.1 400 Bad^        | false
             """)
-    void a_dialogue_passes_only_if_every_response_matches(String keys, String speech, boolean passes) {
+    void a_send_expect_check_passes_only_if_every_response_matches(String keys, String speech, boolean passes) {
         try (FakeServer server = FakeServer.of((connection, _) -> {
             BufferedReader lines =
                     new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.US_ASCII));
@@ -78,7 +78,7 @@ class KindsOfChecksTest {
     }
 
     @Test
-    void a_dialogue_works_over_tls(@TempDir Path directory) throws Exception {
+    void a_send_expect_check_works_over_tls(@TempDir Path directory) throws Exception {
         Certificates certificates = Certificates.selfSigned(directory, "dns:web.example");
         try (FakeServer server = FakeServer.tls(certificates.server(), FakeServer.answering("welcome"));
                 FakeServer plain = FakeServer.of(FakeServer.RESETTING)) {
@@ -90,7 +90,7 @@ class KindsOfChecksTest {
     }
 
     @Test
-    void http_sends_its_method_and_headers_and_reads_the_body() {
+    void an_http_check_sends_the_configured_method_and_headers_and_reads_the_body() {
         String answer = "HTTP/1.1 302 Found\r\nX: down\r\nContent-Length: 5\r\n\r\nready";
         try (FakeServer server = FakeServer.of(FakeServer.answering(answer))) {
             String keys =

@@ -62,7 +62,7 @@ class ProcessReaperTest {
     }
 
     @Test
-    void a_program_that_exits_in_time_leaves_only_its_daemon_running() throws Exception {
+    void only_the_daemonized_child_of_a_check_program_survives_its_normal_exit() throws Exception {
         CompletableFuture<CheckResult> result = start(20_000);
         Files.createFile(directory.resolve("end"));
         assertThat(result.get()).isInstanceOf(CheckResult.Passed.class);

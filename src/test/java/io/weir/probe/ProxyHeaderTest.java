@@ -71,7 +71,7 @@ class ProxyHeaderTest {
     }
 
     @Test
-    void the_header_override_is_inherited_and_changes_the_checks_identity() {
+    void a_target_inherits_the_proxy_protocol_setting_of_the_proxy_health_check() {
         HealthCheck check = ConfigFile.parse("""
                 {:proxies [{:name "web" :listen {:port 80} :health-check {:proxy-protocol false}
                             :default-target {:ip "10.0.0.1" :port 8080 :health-check {:expected-codes [200]}}}]}

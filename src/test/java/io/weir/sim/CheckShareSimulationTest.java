@@ -46,7 +46,7 @@ class CheckShareSimulationTest {
             assertThat(cluster.nodes()).noneMatch(node -> node.engine().serves(target));
 
             cluster.plan().fail(target, false);
-            cluster.world().run(DETECTED_MS + 11_000); // the circuit and the recovery take additional time
+            cluster.world().run(DETECTED_MS + 11_000); // allows for the circuit breaker and slow start
             assertThat(cluster.nodes()).allMatch(node -> node.isHealthy(target));
         });
     }
@@ -65,7 +65,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void other_nodes_take_over_the_checks_when_both_checkers_die() {
+    void other_nodes_take_over_the_health_checks_when_both_checking_nodes_die() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 5);
             ProxyTarget target = cluster.anyTarget();

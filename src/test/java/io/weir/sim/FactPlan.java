@@ -67,7 +67,7 @@ final class FactPlan {
         return sharing.getOrDefault(node, new Sync(true, true, true, true, checkers));
     }
 
-    /** Sets which kinds of facts a node shares. */
+    /** Sets which kinds of target state a node shares with its peers. */
     void share(NodeId node, boolean health, boolean circuits, boolean drains) {
         sharing.put(node, new Sync(health, circuits, drains, true, health ? checkers : OptionalInt.empty()));
     }
@@ -154,7 +154,7 @@ final class FactPlan {
                 .sum();
     }
 
-    /** Makes all targets healthy, configures all nodes alike, and lets them share all facts. */
+    /** Makes all targets reachable, and gives all nodes the same configuration with all state sharing enabled. */
     void reset() {
         sharing.clear();
         unreachable.clear();

@@ -120,7 +120,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_restarted_drain_ignores_the_counts_of_earlier_drains() {
+    void a_new_drain_ignores_the_connection_counts_of_earlier_drains() {
         Seed.times(300, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().faults(new Faults(0.3, 0.2, 300, 100));

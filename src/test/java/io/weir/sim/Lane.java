@@ -1,6 +1,6 @@
 package io.weir.sim;
 
-/** Independent links between two nodes. Each keeps the order of its frames, and none waits for the other. */
+/** The independent connections between two nodes: one for target state (FACTS) and one for flow replication. */
 public enum Lane {
     FACTS,
     FLOWS

@@ -36,7 +36,7 @@ class RevisionSimulationTest {
         private static final long serialVersionUID = 1L;
     }
 
-    /** The state that survives a process. */
+    /** The simulated disk of a node, which survives a restart of the process. */
     private static final class Disk {
         final Map<Header, Long> times = new HashMap<>(Map.of(FIRST.header(), 0L));
         final Map<String, Revision> files = new HashMap<>(Map.of(FIRST.id(), FIRST));
@@ -72,7 +72,7 @@ class RevisionSimulationTest {
         }
     }
 
-    /** A simulated node. It refuses any revision whose text contains its name. */
+    /** A simulated node. To let tests provoke refusals, it refuses any configuration that contains its own name. */
     private static final class Node implements Process, Agreement.Peers, RevisionStore, Runner {
         private final Run run;
         private final Host host;

@@ -57,7 +57,7 @@ public final class World {
         this.tickMs = tickMs;
     }
 
-    /** Milliseconds since the world began. */
+    /** Returns the milliseconds since the start of the simulation. */
     public long time() {
         return time;
     }
@@ -168,7 +168,7 @@ public final class World {
         host(id).wallOffset += milliseconds;
     }
 
-    /** Schedules an action of the test. */
+    /** Schedules an action to run after the given simulated delay. */
     public void in(long milliseconds, Runnable what) {
         future.add(new Happening(time + milliseconds, numbers++, what));
     }

@@ -41,7 +41,7 @@ class AccessLogWriterTest {
     }
 
     @Test
-    void each_closed_connection_is_one_line_and_finish_flushes_the_rest() throws Exception {
+    void each_closed_connection_is_logged_as_one_line_by_the_time_of_shutdown() throws Exception {
         Path path = directory.resolve("access.log");
         AccessLogWriter writer = writer(path);
         tell(1, 2);

@@ -18,7 +18,7 @@ class FailureLogTest {
     private final FailureLog log = new FailureLog(source);
 
     @Test
-    void a_flood_of_one_kind_does_not_evict_other_kinds() {
+    void a_flood_of_one_kind_of_failure_does_not_evict_other_kinds() {
         source.add(Failure.REFUSED, 1, Instant.EPOCH);
         IntStream.rangeClosed(2, 5000).forEach(port -> source.add(Failure.DENIED, port, Instant.ofEpochMilli(port)));
 
@@ -43,7 +43,7 @@ class FailureLogTest {
     }
 
     @Test
-    void failed_connections_use_the_same_common_log_fields_as_closed_ones() {
+    void failed_and_closed_connections_have_the_same_fields_in_common_log_format() {
         source.add(Failure.UNANSWERED, 40_000, Instant.EPOCH);
 
         assertThat(LogFormat.ofFailures(AccessLog.Format.CLF, ZoneOffset.UTC)

@@ -57,7 +57,7 @@ class FlowStreamTest {
     };
 
     @Test
-    void events_get_names_and_a_close_event_has_the_time_of_the_last_packet() throws Exception {
+    void a_close_event_is_dated_at_the_last_packet_of_the_connection() throws Exception {
         try (FlowStream stream = new FlowStream(source, NAMES, event -> {}).start()) {
             Subscription<FlowEvent> all = stream.subscribe(10);
             Instant before = Instant.now();

@@ -3,7 +3,7 @@ package io.weir.traffic;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.TestRun;
 
-/** Frames that BPF_PROG_TEST_RUN creates and sends, the fastest source. */
+/** The fastest frame source. The kernel creates and sends the frames, using BPF_PROG_TEST_RUN in live mode. */
 record LiveFrames(BpfProgram program, int frameBytes) implements FrameSource {
 
     @Override

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The metrics page for hand-made snapshots and counters. */
+/** Tests the metrics page, using engine snapshots and counters that each test constructs. */
 class MetricsTest {
 
     private static final Endpoint ONE = Endpoint.of("10.0.0.1", 8080);
@@ -440,7 +440,7 @@ class MetricsTest {
     }
 
     @Test
-    void hello_counters_start_at_zero_and_do_not_decrease_when_the_proxy_is_renumbered() {
+    void tls_hello_counters_do_not_decrease_when_their_proxy_is_renumbered() {
         assertThat(metrics.text(Format.PROMETHEUS).lines())
                 .filteredOn(line -> line.startsWith("lb_tls_hellos_total"))
                 .hasSize(9)

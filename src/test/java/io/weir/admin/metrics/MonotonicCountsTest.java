@@ -20,20 +20,20 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void the_slots_of_one_counter_are_summed() {
+    void several_kernel_counters_for_one_metric_are_summed() {
         assertThat(settle(Map.of(1, row(5, 50), 2, row(1, 1)))).containsExactly(6, 51);
         assertThat(settle(Map.of(2, row(2, 2)))).containsExactly(7, 52);
     }
 
     @Test
-    void a_reset_slot_continues_from_its_previous_value() {
+    void a_metric_keeps_increasing_when_its_kernel_counter_is_reset() {
         settle(Map.of(1, row(5, 50)));
         assertThat(settle(Map.of(1, row(1, 60)))).containsExactly(6, 110);
         assertThat(settle(Map.of(1, row(2, 70)))).containsExactly(7, 120);
     }
 
     @Test
-    void a_counter_that_is_added_again_in_another_slot_continues_from_its_previous_value() {
+    void a_metric_keeps_its_value_when_it_moves_to_another_kernel_counter() {
         settle(Map.of(1, row(5, 50)));
         assertThat(counts.settle(Map.of())).isEmpty();
         assertThat(counts.settle(Map.of("other", Map.of(1, row(9, 9)))).get("other"))

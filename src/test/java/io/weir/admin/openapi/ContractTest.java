@@ -256,7 +256,6 @@ class ContractTest {
         assertThat(unused).containsExactly("GET /api/v1/events"); // EventsTest covers this endless stream
     }
 
-    /** Checks the document against the route table, so that an undocumented route is found. */
     @Test
     void the_document_has_exactly_the_routes_of_the_route_table() {
         List<String> table = rig.table().routes().stream()
@@ -298,7 +297,6 @@ class ContractTest {
         contract.assertFits(schema, Rig.json(rig.post("/api/v1/proxies", "{}")), "{}");
     }
 
-    /** Applies the usual rules of OpenAPI linters. */
     @Test
     void the_document_passes_lint_rules() {
         assertThat(document.path("openapi").asText()).isEqualTo("3.1.0");

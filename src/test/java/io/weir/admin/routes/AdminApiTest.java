@@ -238,7 +238,7 @@ class AdminApiTest {
     }
 
     @Test
-    void bodies_that_are_not_json_too_large_or_too_deep_are_refused() {
+    void malformed_oversized_or_deeply_nested_request_bodies_are_refused() {
         assertThat(rig.post("/api/v1/proxies", API_PROXY, "Content-Type", "text/plain")
                         .statusCode())
                 .isEqualTo(415);

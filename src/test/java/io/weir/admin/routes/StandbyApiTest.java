@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class StandbyApiTest {
 
     @Test
-    void the_last_node_enters_standby_only_with_force() {
+    void the_last_active_node_enters_standby_only_with_the_force_option() {
         try (Rig rig = new Rig()) {
             assertThat(rig.post("/api/v1/standby", "").statusCode()).isEqualTo(409);
             assertThat(rig.post("/api/v1/standby?force=yes", "").body()).contains("write true or false");

@@ -143,7 +143,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void local_users_cannot_lock_the_operator_out() {
+    void wrong_keys_from_localhost_do_not_lock_out_the_right_key() {
         Authenticator callers = callers(Optional.of(KEY));
         for (int i = 0; i < 100; i++) {
             answer(callers, Access.READ, caller("127.0.0.1", "X-API-Key", "guess-" + i));

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The dashboard with a thousand targets. */
+/** Tests the dashboard with a thousand targets. */
 @BrowserTest
 class CrowdedDashboardTest {
 

@@ -459,7 +459,7 @@ class DashboardTest {
     }
 
     @Test
-    void an_sni_route_is_shown_as_its_own_group_with_hello_counts() {
+    void an_sni_route_is_shown_as_its_own_group_with_tls_hello_counts() {
         openPage();
         assertThat(browser.run("return document.querySelector('#hellos').hidden")
                         .asBoolean())

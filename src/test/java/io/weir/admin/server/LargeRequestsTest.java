@@ -34,7 +34,7 @@ class LargeRequestsTest {
      * so the second request can only run if the first has released its reservation.
      */
     @Test
-    void a_body_with_too_many_values_is_refused_with_the_limit() {
+    void a_body_with_too_many_json_values_is_refused_with_413() {
         for (int i = 0; i < 2; i++) {
             HttpResponse<String> answer =
                     rig.post("/api/v1/config?dry-run=true", "{\"proxies\":[" + "{},".repeat(1_300_000) + "{}]}");

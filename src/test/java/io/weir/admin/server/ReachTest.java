@@ -115,7 +115,7 @@ class ReachTest {
             Cluster forget                                     DELETE cluster/nodes/{node}
             """;
 
-    /** Operations that are done by a signal instead of a request. */
+    /** The Java API operations whose equivalent is a Unix signal and not an HTTP request. */
     private static final Set<String> BY_SIGNAL = Set.of("Operations close");
 
     @Test

@@ -39,7 +39,7 @@ class TrustedCertificatesTest {
         return directory.resolve(name);
     }
 
-    /** A certificate that the authority of this test has signed. */
+    /** Creates a certificate that is signed by the test's CA. */
     private void issue(String name, String alternative) {
         if (!Files.exists(file("ca.pem"))) {
             make("ca", "");

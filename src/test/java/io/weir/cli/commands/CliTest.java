@@ -83,7 +83,7 @@ class CliTest {
                 "run -c refused.edn        | weir: refused.edn:3: settings.metrics: not yet",
                 "check -c wrong.edn        | weir: wrong.edn:1: wrong"
             })
-    void bad_usage_is_one_line_and_exit_code_2(String arguments, String line) {
+    void a_usage_error_prints_one_line_and_exits_with_2(String arguments, String line) {
         assertThat(run(arguments.split(" +"))).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).isEqualTo(line + "\n");
         assertThat(out.toString()).isEmpty();
@@ -134,7 +134,7 @@ class CliTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"-c second.edn detach", "detach -c second.edn", "detach"})
-    void detach_works_on_the_pin_path_of_the_file(String arguments) {
+    void the_detach_command_uses_the_pin_path_from_the_configuration_file(String arguments) {
         services.files.put(
                 "second.edn",
                 ConfigFile.parse("{:proxies [] :settings {:pin-path \"/sys/fs/bpf/second\"}}", "second.edn"));
@@ -168,7 +168,7 @@ class CliTest {
     }
 
     @Test
-    void check_reports_a_valid_file_and_why_run_would_refuse_it() {
+    void the_check_command_warns_if_a_valid_file_could_not_be_run() {
         assertThat(run("check", "-c", "refused.edn")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .startsWith("refused.edn is valid: ")
@@ -176,7 +176,7 @@ class CliTest {
     }
 
     @Test
-    void check_takes_a_file_without_an_option() {
+    void the_check_command_accepts_a_file_as_a_positional_argument() {
         assertThat(run("check", "refused.edn")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).startsWith("refused.edn is valid: ");
         assertThat(run("check", "refused.edn", "-c", "refused.edn")).isEqualTo(ExitCode.DONE);
@@ -207,7 +207,7 @@ class CliTest {
     }
 
     @Test
-    void check_warns_of_requirements_that_this_host_does_not_meet() {
+    void the_check_command_warns_of_requirements_that_this_host_does_not_meet() {
         services.missing = List.of("there is no interface eth9");
         assertThat(run("check", "-c", "web.edn")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines()).contains("warning: on this host: there is no interface eth9");
@@ -264,7 +264,7 @@ class CliTest {
     }
 
     @Test
-    void detach_uses_the_pin_path_it_is_given() {
+    void the_detach_command_uses_the_pin_path_from_its_command_line() {
         assertThat(run("detach", "--pin-path", "/sys/fs/bpf/other")).isEqualTo(ExitCode.DONE);
         assertThat(services.detached).isEqualTo(Path.of("/sys/fs/bpf/other"));
         assertThat(services.forced).isFalse();
@@ -331,7 +331,7 @@ class CliTest {
     }
 
     @Test
-    void connections_shows_byte_columns_only_if_bytes_are_counted() {
+    void the_connections_command_shows_byte_columns_only_if_bytes_are_counted() {
         assertThat(run("connections", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines())
                 .containsExactly(
@@ -354,19 +354,19 @@ class CliTest {
         "--state, established, 1",
         "--state, closing, 0"
     })
-    void pinned_connections_are_filtered(String option, String value, int shown) {
+    void connection_filters_also_apply_when_reading_the_pinned_flow_table(String option, String value, int shown) {
         assertThat(run("connections", "--pin-path", "/pins", option, value)).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines()).hasSize(1 + shown);
     }
 
     @Test
-    void connections_notes_when_the_limit_is_reached() {
+    void the_connections_command_prints_a_note_when_it_reaches_its_limit() {
         assertThat(run("connections", "--limit", "1", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).contains("192.0.2.1:4000").endsWith("the first 1; --limit shows more\n");
     }
 
     @Test
-    void an_unexpected_failure_is_one_line_and_a_stack_trace_only_with_v() {
+    void an_unexpected_failure_prints_a_stack_trace_only_in_verbose_mode() {
         assertThat(run("detach", "--pin-path", "/broken")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString()).isEqualTo("weir: broken (unexpected; -v shows where)\n");
         err.getBuffer().setLength(0);

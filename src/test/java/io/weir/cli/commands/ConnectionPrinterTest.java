@@ -67,7 +67,7 @@ class ConnectionPrinterTest {
     }
 
     @Test
-    void pages_are_one_json_array() {
+    void several_pages_of_connections_are_printed_as_one_json_array() {
         List<JsonNode> rows = List.of(row("a"), row("b"), row("c"));
         for (int count = 0; count <= rows.size(); count++) {
             text.getBuffer().setLength(0);

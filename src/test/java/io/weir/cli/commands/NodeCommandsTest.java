@@ -70,7 +70,7 @@ class NodeCommandsTest extends NodeCommandFixture {
                             .write("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi"
                                     .getBytes(StandardCharsets.US_ASCII));
                 } catch (IOException closed) {
-                    // the test is over
+                    // The test has ended and closed the socket.
                 }
             });
             String url = "http://127.0.0.1:" + other.getLocalPort();
@@ -101,7 +101,7 @@ class NodeCommandsTest extends NodeCommandFixture {
                 "http://a?b=c",
                 "http://a#b"
             })
-    void a_malformed_url_is_bad_usage(String url) {
+    void a_malformed_url_is_a_usage_error(String url) {
         assertThat(run("ready", "--url", url)).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString())
                 .isEqualTo("weir: '" + url + "' is not an admin API address: write it as http://127.0.0.1:8081\n");

@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The commands that compare a file with what a node runs: reload and check. */
+/** Tests the reload and check commands, which compare a file with the node's running configuration. */
 class ReloadCommandsTest extends NodeCommandFixture {
 
     @Test
@@ -69,7 +69,7 @@ class ReloadCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void check_diff_shows_what_a_reload_would_change() throws IOException {
+    void the_check_command_with_the_diff_option_shows_what_a_reload_would_change() throws IOException {
         services.files.put(
                 "other.edn", ConfigFile.parse(Rig.WEB.replace("70", "60").replace("30", "40"), "other.edn"));
 
@@ -89,7 +89,7 @@ class ReloadCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void check_needs_a_running_node_only_with_diff() throws IOException {
+    void the_check_command_needs_a_running_node_only_with_the_diff_option() throws IOException {
         String nowhere = "http://127.0.0.1:" + closedPort();
         services.environment.put("WEIR_URL", nowhere);
         assertThat(run("check", "-c", "any.edn")).isEqualTo(ExitCode.DONE);

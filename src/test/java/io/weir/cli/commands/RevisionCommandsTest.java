@@ -48,7 +48,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
                 "\nnote: run this\nweir setup --token=%s --yes\n",
                 "{\n  \"command\" : \"weir setup --join 192.0.2.1 --token %s\"\n}"
             })
-    void the_token_of_an_invitation_can_come_from_a_file(String text) throws IOException {
+    void the_token_for_joining_a_cluster_can_be_read_from_a_file(String text) throws IOException {
         String token = "6c1f".repeat(16);
         for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE)) {
             services.token = "";
@@ -109,7 +109,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void forced_standby_warns_if_it_cannot_survive_a_reboot() {
+    void the_standby_command_warns_if_it_cannot_store_the_state_on_disk() {
         run("standby", "--force");
         assertThat(out.toString()).contains("is in standby").doesNotContain("reboot");
 

@@ -135,7 +135,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void the_addresses_file_has_the_VIP_for_a_single_node_but_not_for_a_pair() throws Exception {
+    void setup_assigns_the_VIP_statically_only_if_there_is_no_failover_peer() throws Exception {
         Path addresses = etc.resolve("weir/addresses");
         assertThat(setup("--yes")).isZero();
         assertThat(services.written.get(addresses)).endsWith("\naddress replace 192.0.2.80/32 dev eth0\n");

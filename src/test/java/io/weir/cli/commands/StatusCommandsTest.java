@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The commands that show how a node is doing: status, ready and top. */
+/** Tests the status, ready and top commands. */
 class StatusCommandsTest extends NodeCommandFixture {
 
     @Test
@@ -82,7 +82,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void ready_reports_readiness_by_its_exit_code() throws IOException {
+    void the_ready_command_reports_readiness_in_its_exit_code() throws IOException {
         assertThat(run("ready")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).isEqualTo("ready\n");
 
@@ -96,7 +96,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void top_without_a_terminal_prints_pages_and_exits() throws IOException {
+    void the_top_command_prints_plain_pages_and_exits_if_there_is_no_terminal() throws IOException {
         count();
         assertThat(run("top", "-n", "2", "--interval", "0.1")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())

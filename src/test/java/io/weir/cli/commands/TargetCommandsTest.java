@@ -103,7 +103,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void drain_names_the_peers_whose_connections_are_not_counted_yet() throws Exception {
+    void the_drain_command_lists_the_peers_that_have_not_reported_their_connections() throws Exception {
         rig.waitFor(new NodeId("lb-2"), new NodeId("lb-3"));
         assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
@@ -133,7 +133,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void undrain_of_a_target_forced_unhealthy_suggests_force_auto() {
+    void undraining_a_target_that_is_forced_down_suggests_releasing_the_override() {
         assertThat(run("health", "web", "10.0.0.1:8080", "--force", "unhealthy"))
                 .isZero();
         assertThat(run("undrain", "10.0.0.1:8080")).isEqualTo(1);
@@ -181,7 +181,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void health_shows_the_checking_nodes_if_checks_are_shared() {
+    void the_health_command_shows_which_nodes_check_each_target() {
         rig.elsewhere.put(new ProxyTarget("web", FIRST), Set.of(new NodeId("lb-2"), new NodeId("lb-3")));
 
         assertThat(run("health", "web", FIRST.toString())).isEqualTo(ExitCode.DONE);

@@ -110,7 +110,7 @@ class DoctorBackendsTest {
                         "PROBLEM the backend 10.0.0.9:80 of web does not answer ARP");
     }
 
-    /** The findings without their advice. */
+    /** Runs the backend checks of {@code weir doctor}, and returns the findings without their suggested fixes. */
     private List<String> examine(String protocol, Vrrp vrrp, String... backends) throws Exception {
         Path file = Files.writeString(
                 directory.resolve("weir.edn"),

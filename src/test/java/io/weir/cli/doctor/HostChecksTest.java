@@ -30,7 +30,7 @@ class HostChecksTest {
     }
 
     @Test
-    void a_limit_is_a_warning_from_90_percent_usage() throws IOException {
+    void a_host_limit_causes_a_warning_at_90_percent_usage() throws IOException {
         write("proc/net/stat/arp_cache", "entries allocs\n00000384 00000001\n");
         write("proc/sys/net/ipv4/neigh/default/gc_thresh3", "1000\n");
         write("proc/sys/net/netfilter/nf_conntrack_count", "899\n");
@@ -48,7 +48,7 @@ class HostChecksTest {
     }
 
     @Test
-    void a_kernel_needs_btf_and_its_jit() throws IOException {
+    void a_kernel_without_btf_or_the_bpf_jit_is_reported() throws IOException {
         assertThat(new KernelChecks(root).features().getFirst().text()).contains("has no BTF");
         write("sys/kernel/btf/vmlinux", "");
         write("proc/sys/net/core/bpf_jit_enable", "0\n");

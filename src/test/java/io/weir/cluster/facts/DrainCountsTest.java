@@ -19,7 +19,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests which peers a drain waits for, using the fact exchange of a single node. */
+/** Tests which peers must report their connection counts before a target's drain can complete. */
 class DrainCountsTest extends FactExchangeFixture {
 
     @Test
@@ -61,7 +61,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_waits_for_a_dead_peer_while_its_flows_are_unclaimed() {
+    void a_drain_waits_until_the_flows_of_a_dead_peer_have_been_taken_over() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         Set<NodeId> held = new HashSet<>(Set.of(PEER));
         exchange.drains().unclaimedFlows(held::contains);

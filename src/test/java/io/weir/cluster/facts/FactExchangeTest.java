@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class FactExchangeTest extends FactExchangeFixture {
 
     @Test
-    void a_local_decision_is_gossiped_and_sent_directly() {
+    void a_local_drain_is_both_gossiped_and_sent_directly_to_peers() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.decided(List.of(new Decision.Drained(TARGET, TIMEOUT)), at(5));
 
@@ -62,7 +62,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_node_is_ready_after_fetching_its_peers_facts_or_after_three_seconds_alone() {
+    void a_node_is_ready_after_syncing_target_state_or_after_three_seconds_without_peers() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.tick(at(10_000));
         assertThat(exchange.isReady()).isFalse();

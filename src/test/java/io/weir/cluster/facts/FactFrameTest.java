@@ -50,7 +50,7 @@ class FactFrameTest {
 
     /** A damaged frame is either refused, or read and written back unchanged. No other exception is thrown. */
     @Test
-    void a_damaged_frame_is_either_malformed_or_a_valid_frame() {
+    void a_randomly_damaged_frame_is_either_refused_or_parsed_consistently() {
         Seed.times(20_000, random -> {
             byte[] bytes = written(frame(random)).getFirst();
             for (int i = random.nextInt(4); i >= 0; i--) {
@@ -100,7 +100,7 @@ class FactFrameTest {
     }
 
     @Test
-    void a_reason_is_shortened_to_one_line_that_fits_a_frame() {
+    void a_failure_message_is_shortened_to_one_line_that_fits_into_a_frame() {
         assertThat(FactWriter.shortened("connection\nrefused\0")).isEqualTo("connection refused ");
         assertThat(FactWriter.shortened("ü".repeat(200))).isEqualTo("ü".repeat(120));
         assertThat(FactWriter.shortened("a" + "😀".repeat(100))).isEqualTo("a" + "😀".repeat(59));

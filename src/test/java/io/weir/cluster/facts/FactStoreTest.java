@@ -45,7 +45,7 @@ class FactStoreTest {
     }
 
     @Test
-    void a_fact_about_an_unconfigured_target_is_shared_for_a_while_and_then_deleted() {
+    void the_state_of_an_unconfigured_target_is_relayed_for_a_while_and_then_deleted() {
         store.put(KEY, DOWN, 0, 0);
         store.sweep(STALE - 1);
         assertThat(store.in(-1, STALE - 1)).containsExactly(new AgedFact(KEY, DOWN, STALE - 1));
@@ -60,7 +60,7 @@ class FactStoreTest {
     }
 
     @Test
-    void a_stale_fact_from_a_peer_is_not_stored() {
+    void stale_target_state_from_a_peer_is_not_stored() {
         assertThat(store.put(KEY, DOWN, STALE, 0)).isEqualTo(Outcome.TOO_OLD);
         assertThat(store.put(KEY, DOWN, STALE - 1, 0)).isEqualTo(Outcome.CHANGED);
     }
@@ -83,7 +83,7 @@ class FactStoreTest {
     }
 
     @Test
-    void a_fact_starts_to_age_only_when_its_target_is_removed() {
+    void shared_target_state_starts_to_expire_only_when_the_target_is_removed() {
         store.configured(Set.of(KEY.target()), 0);
         store.put(KEY, DOWN, 0, 0);
         store.sweep(100 * STALE);
@@ -95,7 +95,7 @@ class FactStoreTest {
     }
 
     @Test
-    void configuring_a_target_returns_the_facts_already_known_about_it() {
+    void configuring_a_target_returns_the_state_already_received_for_it() {
         store.put(KEY, DOWN, 0, 0);
 
         assertThat(store.configured(Set.of(KEY.target()), 1)).containsExactly(Map.entry(KEY, DOWN));
@@ -103,7 +103,7 @@ class FactStoreTest {
     }
 
     @Test
-    void the_size_limit_applies_only_to_facts_about_unconfigured_targets() {
+    void the_size_limit_of_the_store_applies_only_to_unconfigured_targets() {
         for (int i = 1; i <= FactStore.UNCONFIGURED_LIMIT; i++) {
             assertThat(store.put(key(i), DOWN, 0, 0)).isEqualTo(Outcome.CHANGED);
         }

@@ -9,7 +9,7 @@ import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A proxy between two nodes that forwards everything until it starts to drop everything silently. */
+/** A TCP proxy between two nodes, which a test can switch to silently dropping all data. */
 final class Blackhole implements AutoCloseable {
 
     private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
@@ -27,7 +27,7 @@ final class Blackhole implements AutoCloseable {
                     pump(to, from);
                 }
             } catch (IOException closed) {
-                // The test is over.
+                // The test has ended and closed the socket.
             }
         });
     }

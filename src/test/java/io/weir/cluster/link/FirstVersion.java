@@ -46,7 +46,7 @@ final class FirstVersion {
         this.out = out;
     }
 
-    /** Returns the identity of the called node. */
+    /** Runs the client side of the handshake, and returns the server's identity. */
     byte[] call(LinkKind kind) throws IOException, GeneralSecurityException {
         byte[] hello = ByteBuffer.allocate(HELLO_BYTES)
                 .put(MAGIC)
@@ -68,7 +68,7 @@ final class FirstVersion {
         return peer;
     }
 
-    /** Returns the identity of the caller. */
+    /** Runs the server side of the handshake, and returns the client's identity. */
     byte[] answer() throws IOException, GeneralSecurityException {
         byte[] hello = read(HELLO_BYTES);
         if (!Arrays.equals(hello, 0, 4, MAGIC, 0, 4) || hello[4] != 1 || hello[5] > 2 || hello[6] != 1) {

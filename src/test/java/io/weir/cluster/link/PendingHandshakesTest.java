@@ -64,7 +64,7 @@ class PendingHandshakesTest {
     }
 
     @Test
-    void a_rejected_caller_is_closed_once_and_keeps_the_first_reason() {
+    void rejecting_a_pending_handshake_a_second_time_has_no_effect() {
         int[] hungUp = {0};
         PendingHandshakes.Caller caller = pending.enter(address(1), () -> hungUp[0]++);
         caller.reject(LinkRefusal.TIMED_OUT);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Large frames are encrypted by libcrypto and small ones by Java. A peer may use Java's cipher for both. */
+/** Weir encrypts large frames with libcrypto and small frames with the JDK. The two must be interchangeable. */
 class SessionCipherTest {
 
     private static final byte TYPE = 7;

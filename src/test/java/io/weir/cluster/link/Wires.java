@@ -43,7 +43,7 @@ public final class Wires implements AutoCloseable {
                     Thread.ofPlatform().daemon().start(() -> connect(caller, address, end, port));
                 }
             } catch (IOException closed) {
-                // The test is over.
+                // The test has ended and closed the socket.
             }
         });
     }

@@ -26,7 +26,7 @@ class EffectsTest {
     }
 
     @Test
-    void adding_a_target_of_another_address_family_moves_nothing() {
+    void adding_a_target_of_another_address_family_moves_no_connections() {
         assertThat(Effects.between(two, web("\"10.0.0.1:80\" \"10.0.0.2:80\" \"[2001:db8::3]:80\""), Map.of()))
                 .isEmpty();
     }

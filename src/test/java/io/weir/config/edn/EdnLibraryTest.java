@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import us.bpsm.edn.Keyword;
 import us.bpsm.edn.parser.Parsers;
 
-/** The tree must equal the one that edn-java's own parser builds. */
+/** Tests that Weir's EDN reader builds the same tree as the parser of the edn-java library. */
 final class EdnLibraryTest {
 
     @Test

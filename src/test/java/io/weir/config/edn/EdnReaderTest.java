@@ -32,7 +32,7 @@ final class EdnReaderTest {
     }
 
     @Test
-    void commas_are_blanks_and_duplicate_keys_are_kept() {
+    void the_edn_reader_treats_commas_as_whitespace_and_keeps_duplicate_keys() {
         assertThat(EdnReader.read("{:a,1,,:a 2}"))
                 .isEqualTo(new Edn.Table(
                         List.of(

@@ -24,7 +24,7 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
         return ports.isEmpty() || ports.stream().anyMatch(range -> range.contains(port));
     }
 
-    /** The remarks of an import that change which clients or servers are served. */
+    /** Returns the behavior changes that an import has reported, if they affect which clients or servers are served. */
     public static List<Difference> allOf(Import imported) {
         return imported.draft.remarks.effects().stream()
                 .map(effect -> of(effect.getValue(), effect.getKey(), imported.draft.services))

@@ -341,7 +341,7 @@ class ImportTest {
     }
 
     @Test
-    void keepalived_keeps_its_vrrp_and_gets_the_lines_that_weir_needs() throws Exception {
+    void the_import_keeps_the_vrrp_instances_and_adds_the_lines_that_weir_needs() throws Exception {
         String text = imported("""
                 - vrrp_instance one {
                     interface lo

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Properties of importing whole files, in any encoding and with random damage. */
+/** Property tests that import whole files, in various encodings and with random damage. */
 class ImportedFilesTest {
 
     @TempDir

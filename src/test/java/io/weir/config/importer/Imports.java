@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Imports texts, and reads the results as a node would. */
+/** Helpers that import a foreign configuration and parse the result with Weir's real parser. */
 public final class Imports {
 
     static final Path SAMPLES =

@@ -50,7 +50,7 @@ class RuleListTest {
     }
 
     @Test
-    void random_rules_give_the_result_of_trying_them_in_order() {
+    void the_indexed_rule_lookup_gives_the_same_result_as_a_linear_search() {
         Seed.times(800, random -> {
             List<Pair> pairs = Stream.generate(() -> pair(random, 2)).limit(5).toList();
             RuleList<Integer> rules = new RuleList<>();

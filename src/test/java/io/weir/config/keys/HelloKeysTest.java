@@ -51,7 +51,7 @@ class HelloKeysTest {
     }
 
     @Test
-    void hello_keys_without_sni_routes_have_no_effect_and_cause_a_warning() {
+    void tls_hello_settings_cause_a_warning_in_a_proxy_without_sni_routes() {
         assertThat(ServiceOptions.of(proxy(ROUTES + BOTH), Protocol.UDP, Settings.DEFAULT))
                 .isEqualTo(ServiceOptions.of(proxy(BOTH), Protocol.TCP, Settings.DEFAULT))
                 .isEqualTo(ServiceOptions.of(proxy(""), Protocol.TCP, Settings.DEFAULT));

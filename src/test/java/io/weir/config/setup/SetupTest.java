@@ -199,7 +199,7 @@ class SetupTest {
     }
 
     @Test
-    void a_BGP_setup_lists_all_nodes_as_seeds_and_uses_its_own_source_address_without_keepalived() throws IOException {
+    void a_BGP_setup_creates_a_cluster_without_keepalived() throws IOException {
         Setup setup = routed(Mode.FULL_NAT, "203.0.113.80", "192.0.2.1");
         Desired desired = read(setup);
 

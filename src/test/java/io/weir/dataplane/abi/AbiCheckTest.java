@@ -43,7 +43,7 @@ class AbiCheckTest {
     private static final Set<String> SIZES =
             Set.of("SHADOW_OWNERS", "PORTS_IN_WORD", "PORT_BITS", "NO_PROXY", "ANSWERED_UNPROVEN");
 
-    /** A file of {@code bpf/} with its includes inserted, so that a test can change any of them. */
+    /** Returns a file from {@code bpf/} with its #includes expanded, so that a test can edit any of the headers. */
     private static String source(String file) {
         try {
             return INCLUDE.matcher(Files.readString(Path.of("bpf", file)))
@@ -93,7 +93,7 @@ class AbiCheckTest {
     }
 
     @Test
-    void every_enum_has_the_same_values_on_both_sides() {
+    void every_enum_has_the_same_values_in_java_and_c() {
         Map<String, Long> compiled = new HashMap<>();
         AbiCheck.NAMES.forEach(name -> Abi.TYPES.enumeration(name).ifPresent(compiled::putAll));
         assertThat(constants()).isNotEmpty().containsExactlyInAnyOrderEntriesOf(compiled);
@@ -151,7 +151,7 @@ class AbiCheckTest {
     }
 
     @Test
-    void every_map_has_a_name_on_both_sides() {
+    void every_map_is_declared_in_both_java_and_c() {
         assertThat(Stream.of(MapShape.class.getDeclaredFields())
                         .filter(field -> field.getType() == String.class)
                         .map(field -> value(MapShape.class, field.getName())))

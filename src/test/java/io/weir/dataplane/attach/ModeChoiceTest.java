@@ -30,15 +30,14 @@ class ModeChoiceTest {
         "GENERIC, '', virtio, GENERIC",
         "TC, '', pci, TC",
     })
-    void configured_mode_is_used_and_auto_chooses_xdp_only_for_nics_and_bonds(
-            XdpMode wanted, String kind, String bus, XdpMode mode) {
+    void xdp_is_chosen_automatically_only_for_nics_and_bonds(XdpMode wanted, String kind, String bus, XdpMode mode) {
         assertThat(ModeChoice.of(link(NetworkInterfaces.ARPHRD_ETHER, kind, bus), wanted, true)
                         .mode())
                 .isEqualTo(mode);
     }
 
     @Test
-    void auto_chooses_tc_for_the_loopback_interface() {
+    void auto_mode_chooses_tc_for_the_loopback_interface() {
         assertThat(ModeChoice.of(link(NetworkInterfaces.ARPHRD_LOOPBACK, "", ""), XdpMode.AUTO, false))
                 .satisfies(chosen -> assertThat(chosen.mode()).isEqualTo(XdpMode.TC))
                 .satisfies(chosen -> assertThat(chosen.why()).contains("no card of its own: loopback"));

@@ -27,7 +27,7 @@ class StructCopyTest {
             """));
 
     @Test
-    void narrowed_field_keeps_its_value() {
+    void a_field_keeps_its_value_when_it_is_migrated_to_a_narrower_type() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment before = arena.allocate(16, 8);
             before.set(ValueLayout.JAVA_INT, 4, 16_383);

@@ -223,7 +223,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_local_fault_removes_the_target_here_but_is_not_sent_to_peers() {
+    void a_check_failure_caused_by_this_host_is_not_sent_to_peers() {
         withBreaker();
 
         foundNoRoute(1);
@@ -248,7 +248,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void health_overrides_and_releases_are_shared_but_removing_the_target_is_not() {
+    void removing_a_target_does_not_release_its_health_override_on_peers() {
         healthy("web: eth0 80" + TWO);
 
         rig.submit(new Event.ForceHealth("web", target(1).endpoint(), Optional.of(false)));
@@ -260,7 +260,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void restored_drains_are_not_shared_as_new_decisions() {
+    void drains_restored_after_a_restart_are_not_sent_to_peers_as_new_drains() {
         Drain drain = Drain.start(new Drain.Event.Start(Duration.ofSeconds(30), 0), rig.now);
         Conditions stored = Conditions.NONE.withDrains(Map.of(target(1), drain)).withForced(Map.of(target(2), false));
 

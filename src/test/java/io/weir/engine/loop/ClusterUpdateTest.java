@@ -213,7 +213,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_circuit_opened_elsewhere_is_open_here_until_it_is_closed_there() {
+    void a_circuit_breaker_opened_by_a_peer_stays_open_until_that_peer_closes_it() {
         rig.tell(circuit(new SharedFact.Circuit(1, true, true, "opened by the operator", at(1, PEER))));
         assertThat(circuit().state()).isEqualTo(CircuitStatus.State.OPEN);
         assertThat(circuit().isHeld()).isTrue();

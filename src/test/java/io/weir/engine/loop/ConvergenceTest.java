@@ -39,8 +39,8 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random events with a kernel that refuses writes at random. No connection ever gets a wrong target, and in the end the data path
- * holds the whole configuration.
+ * Applies random changes while a fake kernel fails map writes at random. No connection may ever get a wrong target, and
+ * the data path must end up with the whole configuration.
  */
 class ConvergenceTest {
 
@@ -130,7 +130,7 @@ class ConvergenceTest {
         private final Random failures = new Random(1);
         private int nextIndex = 2;
         private final Map<String, Integer> indices = new HashMap<>();
-        /** The allowed targets of each listener and route, since the data path was last fully synchronized. */
+        /** For each listener and route, every target that has been valid since the data path was last in sync. */
         private final Map<Object, Set<Endpoint>> allowed = new HashMap<>();
 
         History(boolean failing) {

@@ -29,7 +29,7 @@ class EngineTest {
     private final Rig rig = new Rig();
 
     @Test
-    void nothing_is_written_before_the_interfaces_are_known() {
+    void no_bpf_map_is_written_before_the_interfaces_are_known() {
         CompletableFuture<Snapshot> answer = rig.apply(WEB);
         rig.pass(60_000);
 
@@ -42,7 +42,7 @@ class EngineTest {
     }
 
     @Test
-    void nothing_is_written_before_the_first_configuration() {
+    void no_bpf_map_is_written_before_the_first_configuration() {
         rig.links("eth0=2");
         rig.apply(WEB);
         rig.dataplane.takeWrites();
@@ -98,7 +98,7 @@ class EngineTest {
     }
 
     @Test
-    void a_command_that_exceeds_a_map_is_refused_without_affecting_its_batch() {
+    void a_command_that_would_overflow_a_bpf_map_is_refused_without_affecting_other_commands() {
         rig.links("eth0=2");
         rig.apply();
         CompletableFuture<Snapshot> small = rig.engine.submit(new AddProxy(ProxyText.proxy(WEB)));
@@ -217,7 +217,7 @@ class EngineTest {
     }
 
     @Test
-    void queued_interface_lists_are_replaced_and_queued_dns_results_are_merged() {
+    void the_engine_queue_keeps_only_the_latest_interface_list_but_all_dns_results() {
         rig.apply("web: eth0 80 tcp -> 10.0.0.1:80; a.example -> 10.0.0.2:80; b.example -> 10.0.0.2:80");
         rig.engine.tell(names("a.example", "192.0.2.1"));
         rig.engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));

@@ -58,7 +58,7 @@ class ReplaceTest {
     }
 
     @Test
-    void only_the_changed_proxy_is_written() {
+    void a_reload_writes_only_the_changed_proxy_to_the_data_path() {
         Snapshot before = rig.engine.snapshot();
 
         assertThat(replace(OTHER_WEB, DNS)).isCompletedWithValueMatching(Snapshot::synchronised);

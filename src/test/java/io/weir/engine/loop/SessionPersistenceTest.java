@@ -118,7 +118,7 @@ class SessionPersistenceTest {
         return hosts(group, Family.V4);
     }
 
-    /** The address in each slot of the group's table. */
+    /** Returns the target address in each slot of a target group's lookup table. */
     private List<String> hosts(int group, Family family) {
         Slots slots =
                 Objects.requireNonNull(rig.dataplane.slots.get(rig.dataplane.groups.get(new GroupKey(group, family))));

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Describes writes in a form that an operator could read. */
+/** Formats writes to the data path as readable text, for use in assertions. */
 final class WriteText {
 
     private WriteText() {}
@@ -74,7 +74,7 @@ final class WriteText {
         return slice.offset() + "+" + slice.size();
     }
 
-    /** The number of slots for each target index. */
+    /** Returns how many slots of a lookup table each target has. */
     private static String shares(Image.Slots slots) {
         Map<Integer, Long> shares = slots.targets().stream()
                 .collect(Collectors.groupingBy(Function.identity(), TreeMap::new, Collectors.counting()));

@@ -139,7 +139,7 @@ class LibbpfTest {
                 BpfProgram first = object.program("first").loaded()) {
             List<Long> received = new ArrayList<>();
             assertThat(mapped.stride()).isEqualTo(8);
-            // Writes many times the size of the ring of 4,096 bytes.
+            // Write many times more than the 4,096-byte ring buffer holds, so that it wraps around.
             for (int i = 0; i < 2000; i++) {
                 mapped.writeInt(1, 0, i);
                 TestRun.packet(new byte[64]).on(first);

@@ -108,7 +108,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void new_files_are_never_world_writable_and_are_readable_in_run_whatever_the_umask() throws Throwable {
+    void new_files_get_the_same_safe_permissions_with_any_umask() throws Throwable {
         Path log = root.resolve("logs/old/access.log");
         Path run = OwnFiles.RUN.resolve("test-" + ProcessHandle.current().pid());
         Path ready = run.resolve("ready");

@@ -33,7 +33,7 @@ class HostWatchTest {
 
     private final Namespaces namespaces = new Namespaces("hw");
 
-    /** The threads that notified the data path. */
+    /** The names of the threads that have notified the data path of a network change. */
     private final List<String> threads = new CopyOnWriteArrayList<>();
 
     private final AtomicInteger refusals = new AtomicInteger();

@@ -125,7 +125,7 @@ class OperationsTest {
     }
 
     @Test
-    void targets_show_weight_and_index() {
+    void the_status_of_a_target_includes_its_weight_and_map_index() {
         loadBalancer
                 .proxies()
                 .replaceTargets(

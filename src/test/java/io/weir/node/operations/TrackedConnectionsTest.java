@@ -128,7 +128,7 @@ class TrackedConnectionsTest {
     }
 
     @Test
-    void paging_lists_each_lasting_connection_once_while_the_table_changes() {
+    void paging_lists_each_open_connection_once_even_if_the_table_changes() {
         for (int port = 1; port <= 100; port++) {
             track("192.0.2.9", port, Protocol.TCP, Flow.State.ESTABLISHED, 1, 1);
         }
@@ -158,7 +158,7 @@ class TrackedConnectionsTest {
     }
 
     @Test
-    void end_affects_only_the_matching_connections() {
+    void only_connections_that_match_the_filter_are_terminated() {
         for (int port = 1; port <= 3000; port++) {
             track("192.0.2.9", port, port % 2 == 0 ? Protocol.TCP : Protocol.UDP, Flow.State.ESTABLISHED, 1, 1);
         }

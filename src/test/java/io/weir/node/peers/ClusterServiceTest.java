@@ -36,7 +36,7 @@ class ClusterServiceTest {
                 ClusterService other = node(2)) {
             one.membership().start();
             other.membership().start();
-            // For nodes that start within seconds of each other, the IDs break the tie, so either node may be excluded.
+            // Of two nodes with one name, the younger is excluded. For start times this close, random ids decide.
             Await.until(
                     "one node is excluded", () -> excluded(one, other).findAny().isPresent());
             assertThat(excluded(one, other).map(ClusterService::behind))

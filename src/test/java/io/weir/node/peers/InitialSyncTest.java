@@ -55,7 +55,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void each_received_connection_restarts_the_timeout() {
+    void each_replicated_connection_restarts_the_initial_sync_timeout() {
         InitialSync sync = started(false);
         for (int i = 0; i < 100; i++) {
             now += InitialSync.STALL_TIMEOUT.toNanos() - 1;

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests which revision and lists a node starts with after files were lost or damaged. */
+/** Tests which configuration revision and access lists a node starts with after files were lost or damaged. */
 class StoredRevisionsTest {
 
     private static final Cidr STAFF = Cidr.parse("198.51.100.0/24");
@@ -171,7 +171,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_lost_revision_directory_fails_the_start_only_after_a_reboot() throws IOException {
+    void a_missing_revision_directory_prevents_startup_only_after_a_reboot() throws IOException {
         Revision running = runWithList();
         Files.move(revisions, directory.resolve("gone"));
 

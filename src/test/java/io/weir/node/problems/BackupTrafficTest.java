@@ -28,7 +28,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void packets_on_a_backup_are_reported_until_ten_seconds_after_the_last() {
+    void traffic_on_a_vrrp_backup_is_reported_until_ten_seconds_after_it_stops() {
         counts.connect(0, TARGET, 1, 1);
         counts.put(TARGET, 1, 100);
         assertThat(at(10)).isEmpty();

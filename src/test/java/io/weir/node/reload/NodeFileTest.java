@@ -59,7 +59,7 @@ class NodeFileTest {
     }
 
     @Test
-    void an_invalid_list_without_a_saved_copy_stops_the_start() throws IOException {
+    void startup_fails_if_an_access_list_is_invalid_and_has_no_cached_copy() throws IOException {
         Files.writeString(list, "<html>");
 
         assertThatThrownBy(() -> NodeFile.atStart(file, _ -> kept)).hasMessageContaining("line 1 is no prefix");

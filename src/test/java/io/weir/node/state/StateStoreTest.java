@@ -276,8 +276,7 @@ class StateStoreTest {
 
     @ParameterizedTest
     @MethodSource("unreadable")
-    void an_unreadable_file_is_ignored_renamed_and_reported_until_it_is_removed(String text, String why)
-            throws IOException {
+    void an_unreadable_state_file_is_moved_aside_and_reported(String text, String why) throws IOException {
         Files.createDirectories(decisions().getParent());
         Files.writeString(decisions(), text);
         Path aside = directory.resolve("lib/state.unread");
@@ -312,7 +311,7 @@ class StateStoreTest {
     }
 
     @Test
-    void drains_and_health_are_inferred_from_the_tables_of_a_version_without_state_files() throws IOException {
+    void target_state_is_inferred_from_the_bpf_maps_after_an_upgrade_without_state_files() throws IOException {
         try (ServerSocket alive = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             int port = alive.getLocalPort();
             Node earlier = new Node(RESTART, ten(CHECKED, port));

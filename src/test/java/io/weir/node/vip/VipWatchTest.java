@@ -139,7 +139,7 @@ class VipWatchTest {
     }
 
     @Test
-    void a_regular_file_at_the_FIFO_path_is_untouched_and_reading_starts_once_it_is_removed() throws Exception {
+    void a_regular_file_at_the_FIFO_path_is_left_alone_until_it_is_removed() throws Exception {
         Files.createDirectories(fifo.getParent());
         Files.writeString(fifo, "mine");
         try (VipWatch watch = watch()) {
@@ -153,7 +153,7 @@ class VipWatchTest {
     }
 
     @Test
-    void roles_are_inferred_and_not_stored_until_keepalived_reports_them() throws Exception {
+    void an_inferred_vrrp_role_is_not_stored_until_keepalived_confirms_it() throws Exception {
         inferred = Optional.of(Map.of("clients", VipRole.Told.MASTER));
         try (VipWatch watch = watch();
                 FileChannel keepalived = keepalived()) {
