@@ -99,8 +99,8 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 }
 
 /*
- * Whether the packet must be left to TC because it could change its flow's state and the NIC may have stripped its VLAN
- * tag. Without the tag, XDP cannot tell which interface the packet belongs to. TC still sees the tag.
+ * Whether the packet must be left to TC. That is necessary if the packet could change its flow's state and the NIC may
+ * have stripped its VLAN tag. XDP needs the tag to identify the packet's interface, and TC still sees the tag.
  */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
@@ -148,8 +148,8 @@ static __always_inline void track_close(hook_context *context, const struct scra
 }
 
 /*
- * Whether the client's next connection must select its target anew instead of reusing this flow, which was reset. That
- * is necessary for round robin, connection limits and retries to apply to the new connection.
+ * Whether this flow was reset and must not be reused for the client's next connection. That connection needs a new
+ * target selection, so that round robin, connection limits and retries apply to it.
  */
 static __always_inline bool needs_new_selection(const struct flow *flow, const struct service *service)
 {
@@ -244,9 +244,9 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether a peer has already balanced this DSR packet to the server on this host. The matching local flow is then left
- * over from when this node had the VIP, and must not forward the packet again. A SYN ends that flow. Otherwise the peer
- * takes the flow over once it is idle here.
+ * Whether a peer has already balanced this DSR packet to the server on this host. If so, the matching local flow is
+ * stale, because this node no longer has the VIP. That flow must not forward the packet again. A SYN ends the stale
+ * flow. Without a SYN, the peer takes the flow over once the flow is idle on this node.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -269,7 +269,7 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 	if (!flow || !settings)
 		return STEP_DEFER;
 	packet = &scratch->packet;
-	/* This RST only answers a SYN challenge. */
+	/* An RST that answers a SYN challenge is not meant for the target. */
 	if (packet->tcp_flags & TCP_RST && mode_accepts_proof(context, &scratch->packet))
 		return refuse(scratch, REASON_SYN_CHALLENGED);
 	if (yields_to_own_server(context, scratch))
@@ -385,7 +385,7 @@ __noinline enum step track_confirmed_reply(hook_context *context, struct scratch
 		if (state_of(scratch->word) != FLOW_ESTABLISHED && !(flow->flags & FLOW_CLOSED_BY_TARGET) &&
 		    mode_acknowledges_fin(context, packet, flow) && is_from_target(context, packet, flow->target))
 			confirmed_change(scratch, ON_FLAGS, FLOW_CLOSED_BY_TARGET);
-		/* This may answer a keepalive probe. */
+		/* This packet may be the answer to a keepalive probe. */
 		if (!flow->flags && elapsed(flow->seen, jiffies()) >= settings->hz)
 			probe_cancel(flow);
 		track_data(scratch, flow, settings);

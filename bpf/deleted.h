@@ -15,15 +15,16 @@
 #include "output/next_hop.h"
 
 /*
- * How long a target's packets still match a deleted flow. The time is long enough for the answers to all keepalive
- * probes. Later packets may belong to an untracked connection that the client has opened directly to the target.
+ * A target's packets match a deleted flow for this long, which leaves time for the answers to all keepalive probes.
+ * Later packets may belong to an untracked connection that the client has opened directly to the target.
  */
 #define DELETED_REPLY_SECONDS 20
 
 /*
- * Whether a reply that matches a deleted flow must pass unchanged instead of being answered with an RST. This is true
- * for most replies at egress, for two reasons. The egress hook cannot answer packets. And the reply may come from a
- * local server, on a new connection that a peer has forwarded from the same client port.
+ * Whether a reply must pass unchanged although it matches a deleted flow. Normally such a reply is answered with an
+ * RST. At egress, most replies pass unchanged, for two reasons. First, the egress hook cannot answer packets. Second,
+ * the reply may come from a local server and belong to a new connection: a peer may have forwarded that connection from
+ * the same client port.
  */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)

@@ -50,7 +50,8 @@ __noinline bool leaves_by_gateway(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether a flow's listener uses full NAT. If so, the flow's server need not use the node with the VIP as its gateway.
+ * Whether a flow's listener uses full NAT. The servers of such a listener need not route their replies through the node
+ * that has the VIP.
  */
 __noinline bool has_full_nat_listener(struct flow_entry *entry)
 {
@@ -62,10 +63,10 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether a local server's reply must leave this host untranslated, because the peer that has the VIP will translate
- * it. That is the case for a replicated flow of a NAT listener, whose servers use that peer as their gateway. It is not
- * the case for a plain NAT flow of a full-NAT listener, whose replies pass through no other node. The reply's flow and
- * rewrite must be in the scratch memory.
+ * Whether a local server's reply must leave this host untranslated, because the peer with the VIP will translate it.
+ * That applies to the replicated flows of a NAT listener, because its servers use that peer as their gateway. It does
+ * not apply if a full-NAT listener has given the flow plain NAT, because the reply then passes through no other node.
+ * The scratch memory must hold the reply's flow and rewrite.
  */
 static __always_inline bool is_translated_elsewhere(hook_context *context, struct scratch *scratch)
 {
@@ -80,8 +81,8 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 /*
  * Whether a client's DSR packet must go to the server on this host instead of being balanced. There are two cases. In
  * the first, the frame's source MAC belongs to another server of the VIP. That server has the VIP as a local address,
- * so it would not send the packet out unless it had already balanced it. In the second, a local client uses the VIP as
- * its source address, so a reply from any other server could not reach the client.
+ * so it sends such a packet only after it has balanced the packet. In the second, a local client uses the VIP as its
+ * source address. A reply from any other server could not reach that client.
  */
 __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 {

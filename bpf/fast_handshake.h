@@ -123,8 +123,8 @@ struct unlocked_read {
 };
 
 /*
- * Copies the packet's record to the entry, if the record is in the given state and is the only one for the client's
- * address and port.
+ * Copies the packet's flow record to the entry. The record must be in the given state, and the table must have no other
+ * record with the same client address and port.
  */
 static __always_inline bool read_sole_record(struct unlocked_read *read, struct flow_entry *entry,
 					     const struct packet *packet, enum direction direction,

@@ -81,8 +81,8 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
 }
 
 /*
- * Fills scratch->rewrite for an ICMP error about a connection that has no record here, for example because another node
- * forwards it. All nodes use the same hash, so hashing the quoted packet finds the connection's target.
+ * Fills scratch->rewrite for an ICMP error if this node has no record of the connection, for example because another
+ * node forwards it. All nodes use the same hash, so hashing the quoted packet finds the connection's target.
  */
 __noinline bool quote_select_target(hook_context *context, struct scratch *scratch)
 {

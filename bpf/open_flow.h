@@ -10,13 +10,11 @@
 #include "unconfirmed.h"
 
 /*
- * The Maglev slots searched for another target. They nearly always include a target that has 10 % of the table, and in
- * 7 of 10 cases a target that has 1 %.
+ * How many Maglev slots are searched for another target. The search nearly always finds a target that owns 10 % of the
+ * slots. It finds a target that owns 1 % in 7 of 10 cases.
  */
 #define OTHER_SLOTS 128
-/*
- * The group's targets that are tried in order if the slots yield none. No single host has this many targets in a group.
- */
+/* If the slots yield no target, this many group members are tried. No host has this many targets in one group. */
 #define OTHER_MEMBERS 16
 
 #define NO_TARGET -1
@@ -27,8 +25,8 @@ static __always_inline const struct target *target_at(__u32 index)
 }
 
 /*
- * Returns the index of the nth alternative to the chosen target, or -1 after the last. The targets of the following
- * Maglev slots come first, then the group's members in order.
+ * Returns the index of the nth alternative to the chosen target, or -1 after the last. The first alternatives come from
+ * the subsequent Maglev slots, and the rest from the group's member list.
  */
 __noinline int nth_other_target(struct choice *choice, __u32 n)
 {
@@ -194,10 +192,10 @@ static __always_inline bool may_move(const struct packet *packet, const struct f
 }
 
 /*
- * Handles a retransmitted SYN or a further datagram of a half-open flow. "chosen" is the target that a new flow would
- * get. The flow moves if its target accepts no more connections, or already has a connection from the client's port,
- * through another VIP or bypassing the VIP. A bypassing connection may have ended by now, so in that case the flow
- * keeps its target if there is no other.
+ * Handles a retransmitted SYN or a further datagram of a half-open flow. "chosen" is the target for a new flow. The
+ * flow moves to another target if its target accepts no more connections. It also moves if the client's port already
+ * has a connection to the target, either through another VIP or directly. A direct connection may have ended by now, so
+ * in that case the flow keeps its target if there is no alternative.
  */
 __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 {
@@ -244,9 +242,9 @@ static __always_inline enum step refuse_opening(struct scratch *scratch, enum re
 }
 
 /*
- * Opens the flow whose key is in scratch->entry. A confirmed flow from the same client port through another VIP may use
- * the same target, and would then get this flow's replies. To save a lookup per SYN during a flood, that conflict is
- * checked only when the first packet is retransmitted or the flow is confirmed.
+ * Opens the flow whose key is in scratch->entry. The client port may already have a confirmed flow to the same target
+ * through another VIP, and that flow would get the new flow's replies. This conflict is checked only when the first
+ * packet is retransmitted or the flow is confirmed, which saves a lookup per SYN during a flood.
  */
 __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 {
@@ -302,8 +300,8 @@ __noinline bool try_other_target(struct scratch *scratch, __u32 index, __u32 ski
 }
 
 /*
- * Assigns scratch->entry to another target, or returns false if there is none. It searches on from the flow's Maglev
- * slot, and skips targets that were already tried or that have another flow from the client's port.
+ * Assigns scratch->entry to another target, or returns false if there is none. The search starts at the flow's Maglev
+ * slot. It skips a target that was already tried, or that has another flow from the client's port.
  */
 static __always_inline bool assign_other_target(struct scratch *scratch)
 {
@@ -335,7 +333,7 @@ static __always_inline void end_retries(struct flow_entry *entry)
 	record_write(entry, HALF_OPEN);
 }
 
-/* Counts a flow that is moved to another target because its target refused the SYN or did not answer. */
+/* Counts a retry: the flow moves to another target, because its first target refused the SYN or did not answer. */
 static __always_inline void count_retry(__u32 target, bool was_silent)
 {
 	struct target_counters *counters = was_silent ? counters_of(target) : NULL;
@@ -346,8 +344,8 @@ static __always_inline void count_retry(__u32 target, bool was_silent)
 }
 
 /*
- * Reopens the flow with another target. If no other target is usable, the flow keeps its target, unless scratch->reason
- * is set. In that case the packet is refused.
+ * Reopens the flow with another target. If no other target is usable, the result depends on scratch->reason. The packet
+ * is refused if that field is set. Otherwise the flow keeps its target.
  */
 __noinline enum step reselect_target(hook_context *context, struct scratch *scratch)
 {
@@ -406,7 +404,7 @@ __noinline enum step take_port(hook_context *context, struct scratch *scratch)
 								  refuse(scratch, REASON_NO_ROOM);
 }
 
-/* Reports a refused SYN or first datagram. A SYN's sequence number serves to recognize its retransmissions. */
+/* Reports that a SYN or first datagram was refused. A retransmitted SYN is recognized by its sequence number. */
 __noinline int report_refused_opening(hook_context *context, struct scratch *scratch)
 {
 	const struct tcphdr *tcp;

@@ -98,8 +98,8 @@ static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 }
 
 /*
- * Whether the traced connection matches the trace filter. Until the packet has been handled, a connection that has no
- * target yet matches a filter for any target.
+ * Whether the traced connection matches the trace filter. A new connection has no target until its packet has been
+ * handled. Until then, the filter's target is ignored for that connection.
  */
 __noinline bool trace_matches(bool is_handled)
 {
@@ -122,8 +122,8 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Whether a reason's counter has changed since the last call; if so, stores that reason in the trace. Comparing
- * counters reveals the traced packet's reason without any extra code for untraced packets.
+ * Whether a reason's counter has changed since the last call. If so, the reason is stored in the trace. The traced
+ * packet's reason is found by comparing counters, so that untraced packets run no extra code.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {

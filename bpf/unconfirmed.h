@@ -32,8 +32,8 @@ static __always_inline struct flow_entry *packet_key(struct scratch *scratch, en
 }
 
 /*
- * Whether a target's packet belongs to a connection that the client has opened directly to the target, and so is not an
- * answer to the flow's SYN. If so, the flow is marked so that a retransmitted SYN goes to another target.
+ * Whether a target's packet belongs to a direct connection, which the client has opened without the VIP. Such a packet
+ * does not answer the flow's SYN. The flow is then marked, so that a retransmitted SYN goes to another target.
  */
 static __always_inline bool collides_with_direct(hook_context *context, struct packet *packet, struct flow_entry *entry)
 {
@@ -48,8 +48,8 @@ static __always_inline bool collides_with_direct(hook_context *context, struct p
 }
 
 /*
- * Whether another CPU has just confirmed the entry's flow. If that happened between this packet's lookup of confirmed
- * flows and its lookup of half-open flows, both lookups have missed the flow.
+ * Whether another CPU has just confirmed the entry's flow. A packet looks first for a confirmed flow and then for a
+ * half-open flow. Both lookups miss a flow that is confirmed between them.
  */
 static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 {
@@ -238,9 +238,9 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 }
 
 /*
- * Marks a flow whose reply has failed the reverse path check. The flow stays half open, but gets the timeout of an
- * established flow. An attacker gains nothing by forging such a reply, because the flow can still be evicted like any
- * other half-open flow.
+ * Marks a flow after one of its replies has failed the reverse path check. The flow stays half open, but gets the
+ * timeout of an established flow. An attacker gains nothing by forging such a reply, because the flow can still be
+ * evicted like any other half-open flow.
  */
 static __always_inline void note_unproven_reply(const struct packet *packet, struct flow_entry *entry)
 {
@@ -270,8 +270,8 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * Any reply but a SYN-ACK makes this node take over a peer's flow. A SYN-ACK answers a SYN that the peer has
-	 * forwarded.
+	 * A reply makes this node take over a peer's flow. A SYN-ACK is the exception, because it answers a SYN that
+	 * the peer has forwarded.
 	 */
 	if (entry->flow.state == FLOW_SHADOWED)
 		return !(packet->tcp_flags & TCP_SYN) && is_from_target(context, packet, entry->flow.target) ?

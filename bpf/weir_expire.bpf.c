@@ -20,8 +20,8 @@
 #define LASTING_SECONDS 10
 
 /*
- * Whether a flow's client address may be forged, which makes the flow one of the first to expire when the table fills
- * up. A DSR connection over TCP counts as real once it has been active for LASTING_SECONDS.
+ * Whether a flow's client address may be forged. Such flows expire first when the table fills up. A DSR connection over
+ * TCP counts as real once it has been active for LASTING_SECONDS.
  */
 static __always_inline bool may_be_forged(const struct flow *flow, const struct settings *settings)
 {
@@ -31,8 +31,8 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 
 /*
  * Whether the table is so full that this flow must be removed as soon as its idle timeout has passed. That is the case
- * when the table is half full. If this flow is known to be real, possibly forged flows do not count towards that half,
- * so that a flood does not displace real flows as early.
+ * when the table is half full. For a flow with a real client, the count excludes flows that may be forged. So a flood
+ * displaces real flows later than forged flows.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -44,8 +44,8 @@ static __always_inline bool is_under_pressure(const struct expiry *expiry, const
 }
 
 /*
- * Whether the table is so full that a client's RST is trusted and expires its flow early. UDP flows are not counted, or
- * an attacker could fill the table with forged datagrams and then end connections with forged RSTs.
+ * Whether the table is so full that a client's RST is trusted, and expires its flow early. UDP flows are not counted.
+ * If they were, an attacker could fill the table with forged datagrams and then end connections with forged RSTs.
  */
 static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
 {
@@ -69,7 +69,7 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
-	/* Expire closed DSR flows early once forgeable flows fill half of their share of the table. */
+	/* UDP and DSR flows share a quota in the table. Expire closed DSR flows early once half of it is used. */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
 	return state_of(word) == FLOW_CLOSING || retention < timeout || is_under_pressure(expiry, flow, settings) ?
@@ -90,8 +90,9 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 }
 
 /*
- * Whether a timed-out half-open flow is reported as a failed handshake. It is not reported if it has ANSWERED_UNPROVEN,
- * because a reply did arrive. Direct server return sets that flag on every flow, so the flag is ignored in that mode.
+ * Whether a half-open flow is reported as a failed handshake when it times out. The flag ANSWERED_UNPROVEN suppresses
+ * the report, because a reply did arrive. Direct server return sets that flag on every flow, so the flag is ignored in
+ * that mode.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {

@@ -162,7 +162,7 @@ __noinline enum bind_step classify_packet(hook_context *context, struct scratch 
 	if (step == BIND_MATCH_CLIENT && is_syn(packet)) {
 		if (binding->flags & SERVICE_SNI)
 			return BIND_ANSWER_SYN;
-		/* Remove any flow that is left over from when the listener had SNI routes. */
+		/* The listener may have had SNI routes earlier. Remove any half-open flow from that time. */
 		record_remove(&scratch->entry, HALF_OPEN);
 		return BIND_BALANCE;
 	}

@@ -72,7 +72,9 @@ __noinline bool order_run(__u32 index)
 	if (!order || !settings || !scratch || order->work == ORDER_NOTHING)
 		return false;
 	entry_from_order(&scratch->entry, order, settings);
-	/* A new flow usually has no record yet, and then one scan of the tags saves two searches. */
+	/*
+	 * A new flow usually has no record yet. One scan of the bucket's hash tags shows that, and saves two searches.
+	 */
 	if (order->work == ORDER_PUT)
 		entry_scan_tags(&scratch->entry);
 	scratch->shadow = scratch->entry;

@@ -76,7 +76,7 @@ static __always_inline int hand_over(hook_context *context)
 }
 
 /*
- * Whether a packet is a reply that a peer has already translated, because that peer hosts the server (endpoint.h). The
+ * Whether a peer has already translated this reply. That happens if the server runs on the peer (endpoint.h). The
  * packet's source is then a VIP of this host, so the kernel would drop it as a martian. For such a reply, this function
  * sets up scratch->rewrite to forward it to the client unchanged.
  */
@@ -135,8 +135,8 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	if (step != STEP_REFUSE)
 		return TC_ACT_UNSPEC;
 	/*
-	 * Do not report a very small MTU to a full-NAT target, which would apply it to all clients. A client can lower
-	 * the MTU of this host's route to it by forging an ICMP error.
+	 * Do not report a very small MTU to a full-NAT target, because the target would apply it to all clients. The
+	 * MTU is not trustworthy: a client can lower it on this host by forging an ICMP error.
 	 */
 	if (scratch->reason == REASON_TOO_BIG &&
 	    !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_REPLY,

@@ -65,9 +65,8 @@ int weir_xdp(struct xdp_md *context)
 }
 
 /*
- * The program for interfaces that receive packets from this host or from another VM on the same machine, or packets
- * that were merged by GRO. Such a packet may have a partial checksum, because the sender relied on checksum offload.
- * Only TC can detect that reliably.
+ * The program for interfaces whose packets may have a partial checksum (checksum offload). Such packets come from this
+ * host or from another VM on the same machine, or were merged by GRO. Only TC can detect a partial checksum reliably.
  */
 SEC("xdp.frags")
 int weir_xdp_local(struct xdp_md *context)

@@ -188,7 +188,9 @@ struct {
 	__type(value, struct settings);
 } settings SEC(".maps");
 
-/* For each VIP that has a backend server on this host: the MACs of the VIP's other servers. Writer: user space. */
+/*
+ * The MACs of the other servers of a VIP. Only VIPs with a backend server on this host are listed. Writer: user space.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);

@@ -126,7 +126,7 @@ WEIR_ASSERT_SIZE(struct trace, 600);
 struct tracing {
 	struct trace trace;
 	__u32 is_active;
-	__u32 verdicts[REASON_COUNT | 1]; /* the low 32 bits of each reason's counter before the packet was handled; the array length is odd to avoid padding */
+	__u32 verdicts[REASON_COUNT | 1]; /* a snapshot of each reason's counter (its low 32 bits), taken before the packet is handled; the array length is odd to avoid padding */
 };
 WEIR_ASSERT_SIZE(struct tracing, 604 + 4 * (REASON_COUNT | 1));
 
@@ -150,7 +150,7 @@ struct question {
 	struct sni_key wildcard;
 	__u32 interface;   /* the incoming interface */
 	__u16 reason;	   /* enum reason: why the connection is refused, or how its packet is sent */
-	__u16 is_over;	   /* true if the flow record that was found is for an ended connection; the result then describes the client's next connection */
+	__u16 is_over;	   /* true if the lookup found the record of an ended connection; the result then describes the client's next connection */
 	__u32 group_offset; /* group_offset and group_size locate the Maglev table of the selected group */
 	__u32 group_size;
 	__u32 hop_interface;

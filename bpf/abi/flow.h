@@ -26,8 +26,8 @@ enum flow_state {
 	FLOW_PICKED_UP_FIN = 9,	 /* half open: adopted mid-stream, and the client has sent its FIN */
 	FLOW_SHADOWED = 10,	 /* a replica of a flow that a peer owns */
 	FLOW_SILENT = 11,	 /* confirmed, but idle for longer than its timeout; the record is kept only while the table has spare capacity */
-	FLOW_GUEST = 12,	 /* the flow would be confirmed if the table were not full; it can be evicted, but half-open flows are evicted first */
-	FLOW_GUEST_CLOSING = 13, /* a FLOW_GUEST whose target has sent its FIN */
+	FLOW_GUEST = 12,	 /* the flow could not be confirmed, because the table is full; it can be evicted, but only after the half-open flows */
+	FLOW_GUEST_CLOSING = 13, /* the flow was in FLOW_GUEST, and its target has sent a FIN */
 };
 
 /* Bits of flow.flags. */
@@ -38,7 +38,7 @@ enum flow_flag {
 	FLOW_DELETED = 8,	    /* an operator has ended the flow */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has sent an RST, or has both sent its FIN and acknowledged the client's FIN */
 	FLOW_PROMOTED = 32,	    /* set only in an EVENT_OPENED event: this node has taken the flow over from a peer */
-	FLOW_REOPENING = 64,	    /* the client has begun a new connection from the same port, which has a separate, still unconfirmed record */
+	FLOW_REOPENING = 64,	    /* the client has begun a new connection from the same port; that connection has its own unconfirmed record */
 };
 
 /* The flags that record how far a TCP connection has closed. They are sent to peers, so their values are fixed. */
@@ -54,7 +54,7 @@ enum flow_mode {
 	MODE_PROXY_V1 = 8,	 /* the target first receives a PROXY protocol header */
 	MODE_PROXY_V2 = 16,
 	MODE_NO_TIMESTAMPS = 32, /* the timestamp option is removed from the SYN, see mode/source_port.h */
-	MODE_HOST_SOURCE = 64,	 /* the translated source address stays on this host after a failover, so no peer can take the flow over */
+	MODE_HOST_SOURCE = 64,	 /* the translated source address does not move to a peer in a failover, so no peer can take the flow over */
 	MODE_SPLICED = 128,	 /* this host answered the client's SYN itself, and later joined the connection to a target */
 };
 
@@ -73,7 +73,7 @@ WEIR_ASSERT_SIZE(struct flow_key, 40);
 struct tunnel {
 	__u16 port;  /* the GUE port, in host order; 0: IP in IP */
 	__u8 family; /* the address family of the outer header, and so of the target */
-	__u8 source; /* the outer source address, as an index in the map "sources"; 0: use this host's address on the route to the target */
+	__u8 source; /* the source address of the outer header, as an index in the map "sources"; 0: use this host's address on the route to the target */
 };
 WEIR_ASSERT_SIZE(struct tunnel, 4);
 
@@ -95,14 +95,14 @@ struct flow {
 	__be16 port;	/* the target's port */
 	__u16 target;	/* the target's index in the maps "targets" and "target_counters" */
 	__u32 seen;	/* when the last packet passed, updated once a second; in FLOW_SHADOWED, when the peer last reported the flow */
-	__u32 created;	/* when the flow began, or when its PROXY header was last sent; for a confirmed TCP flow, when it was confirmed */
+	__u32 created;	/* when the flow began; the time is reset when a PROXY header is sent and when a TCP flow is confirmed */
 	union {
 		__u32 acknowledgment;  /* TCP in FLOW_SYN_RECEIVED: the ACK number that completes the handshake */
 		__u32 fin_acknowledgment; /* TCP with FLOW_FIN_CLIENT: the ACK number that acknowledges the client's FIN */
 		__u32 sequence_offset; /* MODE_SPLICED: the offset that is added to the target's sequence numbers, see mode/splice.h */
 		__u32 target_checked;  /* UDP: when the data path last checked that the target may still serve the flow */
 		__u32 udp_timeout;     /* half-open UDP: the proxy's idle timeout; 0: use the global timeout */
-		__u32 retries;	       /* in FLOW_SYN_SENT, except with MODE_DSR: the number of SYN retries left and the targets already tried, see flow/retry.h */
+		__u32 retries;	       /* FLOW_SYN_SENT, except with MODE_DSR: holds the number of remaining SYN retries, and the targets that were already tried; see flow/retry.h */
 	};
 	__u8 proxy[3];	  /* the proxy's ID, low byte first */
 	union {
@@ -110,26 +110,26 @@ struct flow {
 		__u8 probes; /* the state of the keepalive probes for a confirmed or deleted flow, see flow/probe.h; 0 for a half-open flow */
 	};
 	union {
-		__u64 client_hop;     /* the key under which the map "client_hops" caches the next hop to the client, see output/next_hop.h */
+		__u64 client_hop;     /* the key of the next hop to the client in the cache map "client_hops", see output/next_hop.h */
 		struct tunnel tunnel; /* used only with MODE_DSR */
 	};
 	union {
-		__u64 recent_totals; /* for a confirmed flow: packet and byte counts not yet moved to the map "totals" (flow/totals.h); for a half-open flow: the upper 32 bits hold the sequence number of the client's first byte */
+		__u64 recent_totals; /* a confirmed flow counts packets and bytes here until they move to the map "totals" (flow/totals.h); a half-open flow stores the sequence number of the client's first byte in the upper 32 bits */
 		__u32 syn_time;	     /* FLOW_SYN_SENT: when the SYN passed, in microseconds; 0: not measured */
 		__u32 handshake;     /* FLOW_SYN_RECEIVED: microseconds from the SYN to the SYN-ACK; 0: not measured */
 	};
 	__be16 source_port; /* MODE_FULL_NAT: the port that replaces client_port; 0 in other modes */
-	__u8 source;	    /* MODE_FULL_NAT: the translated source address, as an index in the map "sources" or SOURCE_VIP; MODE_DSR: always SOURCE_VIP; otherwise 0 */
+	__u8 source;	    /* MODE_FULL_NAT: the translated source address, either SOURCE_VIP or an index in the map "sources"; MODE_DSR: always SOURCE_VIP; other modes: 0 */
 	__u8 mode;	    /* enum flow_mode */
 	__u16 hop_checked;  /* when client_hop was looked up, in units of 32 jiffies */
-	__u8 answered;	    /* ANSWERED_* bits while the flow is half open; GUARD_* bits (mode/proxy_guard.h) once a flow with a PROXY header is confirmed */
+	__u8 answered;	    /* a half-open flow stores ANSWERED_* bits here; a confirmed flow with a PROXY header stores GUARD_* bits (mode/proxy_guard.h) */
 	__u8 scales;	    /* the TCP window scales of a MODE_SPLICED flow, encoded so that they are never 0 (mode/splice.h); 0 for other flows */
 };
 WEIR_ASSERT_SIZE(struct flow, 64);
 
 /* Bits of flow.answered. If any of these bits is set, a handshake timeout is not counted as a failure of the target. */
 #define ANSWERED_UNPROVEN 1 /* a reply failed the reverse path check: it did not arrive on the interface that leads to the target */
-#define ANSWERED_DIRECT 2   /* a packet from the target belonged to another connection from the same client port, which bypasses the VIP */
+#define ANSWERED_DIRECT 2   /* the target has sent a packet of another connection, which uses the same client port but bypasses the VIP */
 #define ANSWERED_RESET 4    /* the target still had an old connection on this source port, and the client has reset that connection; see mode/full_nat.h */
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
 #define ANSWERED_REFUSED 16 /* the target has refused the SYN, so a retransmitted SYN goes to another target */
@@ -152,12 +152,12 @@ WEIR_ASSERT_SIZE(struct flow_addresses, 64);
 #define FLOW_WAYS 30
 
 /*
- * A bucket of the flow table. The table is set-associative, like a CPU cache: a bucket has 30 positions ("ways"), each
- * for one record. A flow with an IPv6 address takes two adjacent positions, of which the first is even. The hash tags
- * are stored before the records, nearly always in the same memory page, which saves a TLB miss.
+ * A bucket of the flow table. The table is set-associative, like a CPU cache: a bucket has 30 positions ("ways"), and
+ * each holds one record. A flow with an IPv6 address takes an even position and the next position. The hash tags
+ * precede the records, so both are nearly always in the same memory page. That saves a TLB miss.
  */
 struct flow_bucket {
-	__u16 tag[FLOW_WAYS];	    /* for each record, 16 bits of the hash of the client's address and port; 0: the position is free */
+	__u16 tag[FLOW_WAYS];	    /* a 16-bit hash of each record's client address and port; 0: the position is free */
 	__u16 lru_clock;	    /* the highest value in lru_stamp so far */
 	__u8 inserts;		    /* incremented by each insertion, so that lock-free readers can detect one */
 	__u8 overflowed;	    /* nonzero if some flows did not fit into this bucket and were stored in the next bucket */
@@ -193,7 +193,7 @@ WEIR_ASSERT_SIZE(struct check_key, 4);
 struct check {
 	__be32 vip[4];
 	__be32 target[4];
-	__be32 client[4]; /* this host's address in the VIP's address family; set only if the target has the other family */
+	__be32 client[4]; /* an address of this host that has the VIP's address family; set only if the target and the VIP have different families */
 	struct tunnel tunnel;
 	__u32 family; /* the VIP's address family */
 	/* The data path writes the remaining fields. */

@@ -75,7 +75,7 @@ struct segment {
 	__u32 sequence;
 	__u32 acknowledgment;
 	__u32 length; /* the payload length */
-	__u32 from;   /* the payload's offset in the received packet, or in the buffered ClientHello when that is sent to the target */
+	__u32 from;   /* the payload's offset in the received packet; for a segment with buffered bytes, its offset in the buffer */
 	__u16 window;
 	__u8 flags;
 	__u8 sack;    /* sack, mss and scale hold TCP options, and are used only for a SYN */
@@ -87,12 +87,12 @@ WEIR_ASSERT_SIZE(struct segment, 24);
 /* The state of the incremental ClientHello parser, see sni/client_hello.h. */
 struct hello_reader {
 	__u32 left;   /* the number of bytes that follow the current field in the enclosing TLS vector */
-	__u32 value;  /* the value of the bytes of the current field that have been read so far */
+	__u32 value;  /* the integer value of the current field, as far as its bytes have been read */
 	__u16 at;     /* the offset of the next byte to read */
 	__u16 start;  /* the offset of the first byte after the PROXY header, or 0 */
 	__u16 record; /* bytes left in the current TLS record */
 	__u16 skip;   /* bytes to skip before the next field */
-	__u8 header;  /* bytes already read of the current record's header */
+	__u8 header;  /* how many bytes of the current TLS record's header have been read */
 	__u8 field;
 	__u8 wanted;  /* bytes left in the current field */
 	__u8 name_length;
@@ -138,10 +138,10 @@ struct hello {
 	__u16 earlier_target;  /* 1 + the target index of an earlier flow with the same addresses and ports */
 	__u8 way;
 	__u8 stage;
-	__u8 outcome;  /* the enum hello_outcome that the parser returned; it does not reflect whether an SNI route matches */
+	__u8 outcome;  /* the parser's result (enum hello_outcome); this value does not say whether an SNI route matches */
 	__u8 tries;    /* how often the SYN or the buffered bytes have been sent in the current stage */
 	__u8 wakeups;  /* how many segments sni/tick.h has injected since the timer was set */
-	__u8 closed;   /* enum flow_flag bits for the FINs that were seen before the flow was confirmed */
+	__u8 closed;   /* records the FINs that were seen before the flow was confirmed, as enum flow_flag bits */
 	__u8 reset;    /* true if the client was sent an RST; the RST is repeated if the client keeps sending */
 	__u8 pad[5];
 	struct hello_reader reader;
@@ -165,7 +165,7 @@ WEIR_ASSERT_SIZE(struct hello_set, 1128);
 
 /* The TCP options that a proxy has learned from its targets' SYN-ACKs, see sni/offer.h. */
 struct target_options {
-	__u32 mss;	   /* the smallest MSS that any target has announced; 0: no target's MSS was below the client's */
+	__u32 mss;	   /* the smallest MSS that any target has announced; 0: no target has announced a smaller MSS than its client */
 	__u32 mss_seen;	   /* when a target last announced the value in "mss" */
 	__u32 mss_lowered; /* when "mss" was last lowered; clients that connected earlier were offered a larger MSS */
 	__u32 declines_sack;

@@ -34,8 +34,8 @@ struct {
 } route_marks SEC(".maps");
 
 /*
- * The TCP options that each proxy's targets accept. The index is proxy * 2 + (IPv6 ? 1 : 0), modulo the size. Proxies
- * that share an element offer only options that all their targets accept.
+ * The TCP options that the targets of each proxy accept. The index is proxy * 2 + (IPv6 ? 1 : 0), modulo the size. If
+ * several proxies share an element, they offer an option only if all their targets accept it.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

@@ -63,8 +63,8 @@ struct {
 } connections SEC(".maps");
 
 /*
- * One all-zero element, which is never written. It is the initial value for the map "connections", and is too large to
- * build on the stack.
+ * Holds one all-zero element, which is never written. New elements of the map "connections" are copied from it, because
+ * the value is too large to build on the stack.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
@@ -156,7 +156,7 @@ struct {
 	__type(value, struct shadow_state);
 } shadow_state SEC(".maps");
 
-/* The peers whose flows this node replicates, indexed by flow.owner. Writer: user space. */
+/* The peers that replicate their flows to this node, indexed by flow.owner. Writer: user space. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, SHADOW_OWNERS);

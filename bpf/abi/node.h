@@ -15,10 +15,10 @@ enum link_flag {
 	LINK_REDIRECT = 1, /* the interface accepts frames that XDP redirects */
 	LINK_SCATTERED = 2, /* the interface also accepts multi-buffer XDP frames */
 	LINK_STACKED = 4, /* the interface is a VLAN device, a bridge or a bond, and so receives its packets through other interfaces */
-	LINK_UNTAGS = 8, /* the NIC strips VLAN tags before XDP runs, and there are VLAN devices on this interface or its bond */
+	LINK_UNTAGS = 8, /* the NIC strips VLAN tags before XDP runs, and this interface or its bond has VLAN devices */
 	LINK_OURS = 16, /* one of our XDP programs is attached to the interface */
-	LINK_TRANSLATES = 32, /* the program weir_egress is attached, and translates the replies that the kernel sends through the interface */
-	LINK_STANDBY = 64, /* the interface is an inactive bond member; its frames can be ignored, because the active member gets flooded frames too */
+	LINK_TRANSLATES = 32, /* the program weir_egress is attached; it translates the replies that the kernel sends through the interface */
+	LINK_STANDBY = 64, /* the interface is an inactive bond member; its frames can be ignored, because the switch floods the same frames to the active member */
 };
 
 /* The properties of a network interface. The map's key is the interface index. */
@@ -31,7 +31,7 @@ WEIR_ASSERT_SIZE(struct link, 8);
 /* An interface that no longer has listeners. Our programs stay attached to it only to serve existing connections. */
 struct retiring_link {
 	__u32 interface;
-	__u32 proxy; /* 0 in the entry that the data path looks up; further entries store the IDs of the interface's former proxies, so that they survive a restart */
+	__u32 proxy; /* the data path looks up only the entry with the value 0; other entries store the IDs of the proxies that used the interface, so that the IDs survive a restart */
 };
 WEIR_ASSERT_SIZE(struct retiring_link, 8);
 
@@ -49,7 +49,7 @@ struct own_address {
 };
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
-/* With direct server return, the MAC of another server behind the same VIP, see endpoint.h. */
+/* The MAC of another server that serves the same VIP with direct server return, see endpoint.h. */
 struct server_mac {
 	__be32 vip[4];
 	__u8 mac[6];
@@ -91,10 +91,10 @@ struct settings {
 	__u32 syn_timeout;
 	__u32 closing_timeout;
 	__u32 max_flows;	  /* the limit for this node's own flows; the same limit applies separately to flows replicated from peers */
-	__u32 high_watermark;	  /* once the table has this many flows, no more UDP flows are confirmed; once it has this many TCP flows, a client's RST expires its flow early */
+	__u32 high_watermark;	  /* when the table has this many flows, no more UDP flows are confirmed; when it has this many TCP flows, a client's RST expires its flow early */
 	__u32 trace_until;   /* packets are traced until this time, see trace.h; 0: tracing is off */
 	__u32 replicates;    /* nonzero if this node replicates its flows to peers; FINs and RSTs are then reported as EVENT_CLOSE_FLAGS */
-	__u32 no_vips[4]; /* a 128-bit filter, indexed by the XOR of an address's bytes; a set bit means that the address has never been a VIP or a NAT source address */
+	__u32 no_vips[4]; /* a 128-bit filter; the XOR of an address's bytes selects a bit; if that bit is set, the address has never been a VIP or a NAT source address */
 	__u32 source_rate; /* with SETTINGS_LIMIT_SOURCES: a client's new connections per second */
 	__u32 source_burst; /* the size of a client's token bucket */
 	__u32 target_rate; /* with SETTINGS_LIMIT_TARGETS: a target's new connections per second */
@@ -108,11 +108,11 @@ struct settings {
 	__u32 ports_count;
 	__u32 port_share;  /* this node uses only the source ports for which port % port_shares == port_share */
 	__u32 port_shares;
-	__u32 route_interface; /* a dummy interface with forwarding enabled, for route lookups when the real interface has it disabled (output/next_hop.h); 0: none */
-	__u32 proxy_options;   /* not 0: the map "proxy_options" has elements */
+	__u32 route_interface; /* the index of a dummy interface that has IP forwarding enabled; route lookups use it if the real interface has forwarding disabled (output/next_hop.h); 0: none */
+	__u32 proxy_options;   /* nonzero if the map "proxy_options" has elements */
 	__u32 tcp_retention; /* an idle flow is kept at least this long, while the table has spare capacity */
 	__u32 udp_retention;
-	__u64 local_macs[LOCAL_MAC_SLOTS]; /* a cache for the map "local_macs" with one MAC per interface, indexed by the interface index modulo 16 */
+	__u64 local_macs[LOCAL_MAC_SLOTS]; /* caches one MAC per interface from the map "local_macs"; the array index is the interface index modulo 16 */
 };
 WEIR_ASSERT_SIZE(struct settings, 296);
 
@@ -122,7 +122,7 @@ WEIR_ASSERT_SIZE(struct settings, 296);
  */
 struct waiting_line {
 	__u32 interface; /* the veth interface that fragments are sent to; 0: there is no queue */
-	__u32 fragments; /* the number of queued packets, including TCP segments that wait for a PROXY header; user space resets it when it creates the veth pair */
+	__u32 fragments; /* the number of queued packets, including TCP segments that wait for a PROXY header; user space resets the number when it creates the veth pair */
 	__u32 seen;	 /* when a fragment was last queued */
 };
 WEIR_ASSERT_SIZE(struct waiting_line, 12);
@@ -165,7 +165,7 @@ WEIR_ASSERT_SIZE(struct event, 128);
 struct expiry {
 	struct bpf_timer timer;
 	__s64 flows;	 /* the number of this node's own flows, each counted from its confirmation until its record is freed */
-	__s64 datagrams; /* how many of the flows in "flows" could have a forged client address, see is_forgeable() */
+	__s64 datagrams; /* the number of flows whose client address could be forged (is_forgeable()); they are included in "flows" */
 	__u64 expired;	 /* flows that were freed since the map was created */
 	__u64 slices;	 /* how often the timer has fired */
 	__u64 rounds;	 /* how often the whole table has been scanned */
@@ -173,7 +173,7 @@ struct expiry {
 	__u32 counting;	 /* the number of unconfirmed flows that the current scan has found so far */
 	__u32 cursor;	 /* the next bucket to scan */
 	__u32 jiffies;	 /* the time of the timer's last run; user space uses it as a clock, because it cannot read jiffies */
-	__s64 unmarked;	 /* the number of buckets in which ORDER_PROBE_ALL has yet to schedule keepalive probes for idle TCP flows */
+	__s64 unmarked;	 /* the number of buckets that remain to be scanned for ORDER_PROBE_ALL, which schedules keepalive probes for idle TCP flows */
 };
 WEIR_ASSERT_SIZE(struct expiry, 80);
 

@@ -14,8 +14,8 @@
 #define SHADOW_OWNERS 256
 
 /*
- * Identifies a peer whose flows this node replicates. The element is written before the peer's first flow is stored,
- * and survives restarts.
+ * Identifies a peer that replicates its flows to this node. The element is written before the peer's first flow is
+ * stored, and survives restarts.
  */
 struct shadow_owner {
 	__u64 table;   /* the id that the peer reports for its flow table; 0: not known */
@@ -37,14 +37,14 @@ enum order_work {
 	ORDER_PUT = 1,	   /* stores a replica of a peer's flow (FLOW_SHADOWED) */
 	ORDER_REMOVE = 2,  /* removes the replica of a peer's flow that has ended */
 	ORDER_CLAIM = 3,   /* turns the replica of a dead peer's flow into this node's own flow */
-	ORDER_TURN = 4,    /* changes a replicated flow's owner to another peer that also forwards the flow */
+	ORDER_TURN = 4,    /* assigns a replicated flow to another peer, which also forwards that flow */
 	ORDER_END = 5,	   /* ends one of this node's flows at an operator's request */
 	ORDER_ADOPT = 6,   /* during an upgrade, inserts a flow that was copied from the old flow table */
 	ORDER_PROBE_ALL = 7, /* schedules keepalive probes for all idle TCP flows of this node, see flow/probe.h; the command's flow is ignored */
 };
 
 enum order_result {
-	ORDER_ABSENT = 0,  /* the table has no such flow with the command's owner */
+	ORDER_ABSENT = 0,  /* the flow is not in the table, or its owner differs from the owner in the command */
 	ORDER_DONE = 1,
 	ORDER_KEPT = 2,    /* this node already owns the flow; ORDER_CLAIM then removes the replica */
 	ORDER_REFUSED = 3, /* the table has no space for the flow; ORDER_CLAIM then leaves the replica in place */
@@ -75,7 +75,7 @@ struct flow_order {
 	__u8 mode;
 	/* The remaining fields are for ORDER_ADOPT, unless noted otherwise. */
 	__u8 state;
-	__u8 flags;    /* enum flow_flag; commands other than ORDER_ADOPT use only FLOW_CLOSE_FLAGS, except that ORDER_REMOVE also uses FLOW_DELETED */
+	__u8 flags;    /* enum flow_flag; ORDER_ADOPT uses all flags; other commands use only FLOW_CLOSE_FLAGS, and ORDER_REMOVE also uses FLOW_DELETED */
 	__u8 answered;
 	__u8 pad;
 	__u32 index;   /* the target's index */

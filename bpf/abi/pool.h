@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The structs for target selection other than by hash: loads, access lists, persistence and retries. See abi.h for the
- * layout rules.
+ * The structs for target selection, other than selection by hash: loads, access lists, persistence and retries. See
+ * abi.h for the layout rules.
  */
 #ifndef WEIR_ABI_POOL_H
 #define WEIR_ABI_POOL_H
@@ -18,7 +18,7 @@ struct load {
 	__s32 active;	  /* open connections, see is_open() in flow/state.h */
 	__u32 limit;	  /* the target's :max-connections, written by user space; 0: no limit */
 	__u32 second;	  /* the time of the last SYN, in seconds */
-	__s32 pending[2]; /* incomplete handshakes: [0] counts those that began during "second", and [1] those that began one second earlier */
+	__s32 pending[2]; /* counts of incomplete handshakes, by start time: [0] is for the time in the field "second", and [1] is for the second before */
 	__u32 pad[11];
 };
 WEIR_ASSERT_SIZE(struct load, 64);
@@ -55,7 +55,7 @@ WEIR_ASSERT_SIZE(struct persistence_key, 24);
 /* The server that a client is bound to, see select/persistence.h. */
 struct persistence {
 	__be32 address[4];
-	__be16 port;   /* the server's port that the client's latest connection used */
+	__be16 port;   /* the server port of the client's latest connection */
 	__u16 family;  /* the server's address family; 0: an operator has cleared the entry */
 	__u32 since;   /* when the client's latest connection began, or when an operator cleared the entry */
 	__u32 expires;
@@ -63,7 +63,10 @@ struct persistence {
 };
 WEIR_ASSERT_SIZE(struct persistence, 32);
 
-/* Caches the target of a client that has no persistence entry yet, while its first handshakes are in progress. */
+/*
+ * Caches the target of a new client. The cache is needed because the client gets no persistence entry until a handshake
+ * completes.
+ */
 struct first_choice {
 	__u32 client; /* a hash of the client's struct persistence_key */
 	__u16 target;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The reasons by which packets are counted. See abi.h for the layout rules. */
+/* The reason codes of the packet counters. See abi.h for the layout rules. */
 #ifndef WEIR_ABI_REASON_H
 #define WEIR_ABI_REASON_H
 

@@ -45,7 +45,7 @@ struct flow_entry {
 	struct flow_addresses addresses; /* the full addresses; unlike in the table, they are filled in for IPv4 too */
 	struct flow_home home;
 	__s32 id;	 /* the likely id of the record; lookups try it first */
-	__u16 states;	 /* a bit mask of enum flow_state; a lookup can skip the states whose bits are clear, because this client has no such record */
+	__u16 states;	 /* a bit mask of enum flow_state; a clear bit means that the client has no record in that state, so a lookup can skip the state */
 	__u16 direction; /* the enum direction of the packet that the key was built from */
 };
 WEIR_ASSERT_SIZE(struct flow_entry, 144);
@@ -93,7 +93,7 @@ struct choice {
 	__u32 group;
 	__u16 is_by_client; /* the slot was chosen by the client's address alone */
 	__u16 has_turn;	    /* round robin has chosen the slot, see select/pool.h */
-	__u32 client;	    /* the key of the client's struct first_choice if the client has no persistence entry yet; otherwise 0 */
+	__u32 client;	    /* the key of the client's entry in the cache "first_choices"; 0 unless the client still lacks a persistence entry */
 };
 WEIR_ASSERT_SIZE(struct choice, 24);
 
@@ -104,7 +104,7 @@ struct scratch {
 	__u64 word;   /* the first 8 bytes (client, state and flags) of the confirmed flow's record at the time of the lookup */
 	__s32 id;     /* the id of the packet's confirmed flow, or NO_FLOW */
 	union {
-		__u16 reason;	/* enum reason: why the packet is refused; with STEP_RESELECT, the reason to use if no other target is found */
+		__u16 reason;	/* enum reason: why the packet is refused; with STEP_RESELECT, this reason applies only if no other target is found */
 		__u16 obstacle; /* enum reason, set with STEP_SEND: why the packet cannot be redirected straight to its next hop */
 	};
 	__u8 may_be_request;	  /* judging by its destination, the packet may come from a client */

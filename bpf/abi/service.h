@@ -34,8 +34,8 @@ WEIR_ASSERT_SIZE(struct range_key, 28);
 enum service_flag {
 	SERVICE_ROUTES = 1,	/* the listener has routes that select a target group by the client's address */
 	SERVICE_PERSISTENT = 2, /* the client's address alone chooses the target */
-	SERVICE_PICK_UP = 4,	/* the listener adopts mid-stream connections that began on another node; see SERVICE_HAS_VIP */
-	SERVICE_SAME_PORT = 8,	/* the listener has several ports; a target without its own port is reached on the client's destination port */
+	SERVICE_PICK_UP = 4,	/* the listener adopts connections in mid-stream if they began on another node; see SERVICE_HAS_VIP */
+	SERVICE_SAME_PORT = 8,	/* the listener has several ports; if a target has no configured port, packets keep their destination port */
 	SERVICE_REJECT = 16,	/* :when-no-target :reject */
 	SERVICE_SNI = 32,	/* the listener is for TCP and has SNI routes */
 	SERVICE_REJECT_UNNAMED = 64, /* :when-no-name :reject */
@@ -53,8 +53,8 @@ enum service_flag {
 };
 
 /*
- * A listener adopts connections mid-stream if and only if it has a VIP, so one flag serves for both. The second name is
- * a macro, because renaming the enum value would change the ABI hash.
+ * SERVICE_HAS_VIP is an alias of SERVICE_PICK_UP, because a listener adopts connections mid-stream if and only if it
+ * has a VIP. The alias is a macro, because renaming the enum value would change the ABI hash.
  */
 #define SERVICE_HAS_VIP SERVICE_PICK_UP
 

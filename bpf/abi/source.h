@@ -21,7 +21,7 @@ enum source_number {
 struct port_slot {
 	__u32 flow;  /* the flow's id */
 	__be16 port; /* 0: the slot was never used */
-	__u16 rest;  /* if the target has the port in TIME-WAIT: the high bits of the last sequence number, and when TIME-WAIT began (mode/source_port.h); otherwise 0 */
+	__u16 rest;  /* 0 unless the target has the port in TIME-WAIT; then it holds the high bits of the last sequence number, and the start time of TIME-WAIT (mode/source_port.h) */
 };
 WEIR_ASSERT_SIZE(struct port_slot, 8);
 
@@ -30,14 +30,11 @@ WEIR_ASSERT_SIZE(struct port_slot, 8);
 struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* incremented whenever a slot of this set is reserved */
-	__u32 proof;	    /* a hash of the latest client address that hashes to this set and has answered a SYN challenge, see flow/syn_challenge.h */
+	__u32 proof;	    /* a hash of a client address that has answered a SYN challenge; each set remembers only its latest address, see flow/syn_challenge.h */
 };
 WEIR_ASSERT_SIZE(struct port_set, 128);
 
-/*
- * The addresses and ports of a target's replies to a full-NAT flow. An IPv6 address is stored as the XOR of its four
- * words.
- */
+/* The addresses and ports in the replies of a full-NAT flow. An IPv6 address is stored as the XOR of its four words. */
 struct port_key {
 	__be32 target;
 	__be32 source;
@@ -63,10 +60,10 @@ WEIR_ASSERT_SIZE(struct port_offer, 8);
 /* What the search for a source port has found so far. */
 struct port_choice {
 	struct port_offer cheapest;
-	struct port_offer oldest; /* the port of the longest-idle half-open flow that the search has found */
+	struct port_offer oldest; /* the port of the half-open flow that has been idle the longest, among the ports tried so far */
 	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
 	__u32 sequence;		  /* the sequence number of the new flow's SYN */
-	__u32 flooded[FLOODED_TARGETS]; /* records when this CPU last found that a flood had used up a target's source ports; unlike the other fields, it persists between packets */
+	__u32 flooded[FLOODED_TARGETS]; /* records the last time that a flood used up a target's source ports, as seen by this CPU; only this field is kept between packets */
 };
 WEIR_ASSERT_SIZE(struct port_choice, 88);
 

@@ -42,7 +42,7 @@ struct target {
 	__be16 port; /* 0: keep the client's destination port */
 	__u8 family;
 	__u8 source;	    /* this host's address on the route to the target, as an index in the map "sources"; 0: not known */
-	__u32 interface;    /* for a link-local target, the interface that its IPv6 zone ID names; otherwise 0 */
+	__u32 interface;    /* the interface in the IPv6 zone ID of a link-local target; 0 for other targets */
 	__u32 network_bits; /* the prefix length of the target's network, if this host is directly connected to it; else 0 */
 	__u32 pad;
 };
@@ -102,7 +102,7 @@ struct connection_counts {
 	__u64 opened; /* the total number of flows that have been confirmed */
 	__s64 active; /* established and closing flows */
 	__s64 open;   /* open connections, see is_open() in flow/state.h */
-	__s64 ports;  /* the number of source ports that established flows make unavailable to new flows */
+	__s64 ports;  /* the number of source ports that are in use by established flows, and so are unavailable to new flows */
 	struct flow_totals traffic; /* used only if the proxy has no slot in target_counters.proxy_traffic */
 };
 WEIR_ASSERT_SIZE(struct connection_counts, 64);

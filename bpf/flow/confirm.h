@@ -49,7 +49,7 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 struct conflicts {
 	enum confirm_result result;
 	__u32 unevictable; /* the number of records that have the entry's hash tag and cannot be evicted */
-	/* With CONFIRM_AFTER_CLEANUP: the first 8 bytes of the record to remove; "obsolete" is that record's id. */
+	/* With CONFIRM_AFTER_CLEANUP, these two fields hold the first 8 bytes and the id of the record to remove. */
 	__u64 obsolete_word;
 	__u64 obsolete;
 };
@@ -112,9 +112,9 @@ __noinline bool check_bucket_conflicts(struct flow_entry *entry, __u32 index, st
 }
 
 /*
- * The most UDP or DSR flows that are confirmed for one client address and port. One client port may send to every port
- * of a listener's range, and all these flows hash to the same few buckets. Without a limit, a few hundred forged UDP
- * flows would fill those buckets and lock out other clients.
+ * The maximum number of confirmed UDP or DSR flows for one client address and port. One client port may send to every
+ * port of a listener's range, and all these flows hash to the same few buckets. Without a limit, a few hundred forged
+ * UDP flows would fill those buckets and lock out other clients.
  */
 #define UDP_FLOWS_OF_PORT 16
 
@@ -177,9 +177,10 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 	if (flow->protocol == IPPROTO_UDP)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
+	/* A UDP flow keeps its start time. With a later time, it would override newer flows in persistence.h. */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
-	else if (flow->protocol != IPPROTO_UDP) /* for UDP, a new time would outrank newer flows in persistence.h */
+	else if (flow->protocol != IPPROTO_UDP)
 		flow->created = flow->seen;
 	flow->state = state_of(word);
 	flow->flags = flags_of(word);

@@ -29,8 +29,8 @@ static __always_inline bool is_to_target(const struct packet *packet)
 }
 
 /*
- * Handles a SYN that bypasses the VIP: ends the flow from the same client port to the same target, provided that the
- * target has closed that flow.
+ * Handles a SYN that bypasses the VIP. A flow may exist from the same client port to the same target. If the target has
+ * closed that flow, this function ends it.
  */
 static __always_inline void end_closed_flow(struct flow_entry *entry, const struct packet *packet,
 					    const struct settings *settings)
@@ -115,7 +115,7 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 
 	if (!settings || !tcp)
 		return false;
-	/* The flow awaits the answer to its SYN, so a non-SYN packet with data must be from another connection. */
+	/* The flow is still waiting for a SYN-ACK, so a non-SYN packet with data must be from another connection. */
 	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
 		return true;
 	key = packet->key;

@@ -11,7 +11,7 @@
 #include "flow/table.h"
 
 #define FAILURES_A_SECOND 100 /* the most reports per second for each kind of failure */
-/* How long a failure is remembered; longer than a client's longest SYN retransmission interval. */
+/* How long a failure is remembered. This time exceeds the longest interval between a client's SYN retransmissions. */
 #define REPEAT_SECONDS 70
 
 static __always_inline void count_omitted(__u32 number)
@@ -147,7 +147,7 @@ static __always_inline void report_refusal(struct flow_entry *entry, __u32 proxy
 		kind = FAILURE_LIMITED;
 	if (reason == REASON_NO_SOURCE_PORT)
 		kind = FAILURE_NO_PORT;
-	/* These two reasons have nothing to do with the chosen target, so do not name it in the report. */
+	/* These two reasons are unrelated to the chosen target, so leave the target out of the report. */
 	if (reason == REASON_SOURCE_LIMITED || reason == REASON_NO_ROOM)
 		entry->flow.target = 0;
 	report_failure(entry, proxy, kind, reason, attempt);

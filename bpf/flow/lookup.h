@@ -156,8 +156,8 @@ static __always_inline struct flow *match_established(struct flow *flow, const s
 		return NULL;
 	end = word_at(flow, offsetof(struct flow, vip));
 	/*
-	 * Full-NAT replies go to the translated source and DSR replies bypass this host, so neither can
-	 * match.
+	 * Full-NAT and DSR flows cannot match a reply here. A full-NAT reply is addressed to the translated source, and
+	 * a DSR reply bypasses this host.
 	 */
 	if (direction == DIRECTION_REPLY && flow->source)
 		return NULL;
@@ -189,8 +189,8 @@ static __always_inline struct flow *flow_find_established(const struct flow_home
 	if (!flow) {
 		way = second_way(way, family);
 		/*
-		 * An IPv6 flow misses both preferred positions more often, so prefetch the hash tags for the search
-		 * below.
+		 * IPv6 flows are more often outside their two preferred positions than IPv4 flows, so prefetch the hash
+		 * tags for the search below.
 		 */
 		if (family == FAMILY_V6)
 			bucket_prefetch(bucket, way, family);

@@ -12,10 +12,13 @@
 #include "select/persistence_key.h"
 
 #define LEASE_SECONDS 6 /* added to an entry's timeout, so that the entry lasts until the next expiry scan renews it */
-/* For huge tables, one more second is added per this many buckets; the scan is faster than that. */
+/*
+ * A huge table takes longer to scan, so the timeout grows by one second for every LEASE_BUCKETS buckets. Scanning that
+ * many buckets takes less than a second.
+ */
 #define LEASE_BUCKETS 50000
 
-/* Fills in *key from a flow's client, and the persistence entry *latest from the flow's server. */
+/* Builds a persistence entry from a flow: *key gets the flow's client, and *latest gets the flow's server. */
 static __always_inline void persistence_describe(struct persistence_key *key, struct persistence *latest,
 						 struct flow_bucket *bucket, __u32 id,
 						 const struct proxy_options *options)
@@ -62,9 +65,9 @@ __noinline int persistence_note(__u32 id)
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
 		/*
-		 * Extend the entry if it names the same server. Also extend an entry that an operator has cleared, for
-		 * as long as flows from before the clearing exist. Otherwise those flows would recreate the old
-		 * binding.
+		 * Extend the entry if it names the same server. Also extend a cleared entry if this flow began before
+		 * the operator cleared it. If that entry expired, the flow would bind the client to its old server
+		 * again.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

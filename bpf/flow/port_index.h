@@ -157,8 +157,9 @@ static __always_inline __u32 port_guess(const struct settings *settings, const s
 }
 
 /*
- * Returns the position of the slot whose flow has this key, even if that flow has just ended. If there is none, returns
- * a reserved slot with the key's port, or else a vacant slot with that port, or else NO_SLOT.
+ * Searches the port index for this key, and returns a slot's position. The best match is a slot that points to the
+ * key's flow, even if that flow has just ended. The next best is a reserved slot with the key's port, and then a vacant
+ * slot with that port. Returns NO_SLOT if nothing matches.
  */
 __noinline int port_search(struct port_key *key)
 {
@@ -225,8 +226,8 @@ __noinline enum slot_use slot_use(__u64 word)
 }
 
 /*
- * Finds a vacant slot in the set, starting at position "home". A slot that remembers a port in TIME-WAIT is used only
- * as a last resort.
+ * Finds a vacant slot in the set, starting at position "home". A vacant slot may still record that a port is in
+ * TIME-WAIT. Such a slot is used only as a last resort.
  */
 static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 {

@@ -24,8 +24,9 @@ static __always_inline void probe_inherited(struct flow *flow)
 }
 
 /*
- * Schedules new keepalive probes when a flow that was taken over from a peer sees a FIN or RST. The other endpoint's
- * FIN may have gone through that peer, and earlier probes cannot have revealed such a half-closed connection.
+ * Schedules new keepalive probes if the flow was taken over from a peer. Call this function when the flow sees a FIN or
+ * an RST. The other endpoint may have sent its FIN through the peer, and earlier probes could not detect that
+ * half-closed connection.
  */
 static __always_inline void probe_again_if_inherited(struct flow *flow)
 {
@@ -34,8 +35,8 @@ static __always_inline void probe_again_if_inherited(struct flow *flow)
 }
 
 /*
- * Requests a keepalive probe for a deleted flow at once. The probe makes the endpoints send a segment, whose sequence
- * numbers are needed to reset the connection.
+ * Requests an immediate keepalive probe for a deleted flow. The probe makes the endpoints send a segment. This host
+ * needs the sequence numbers in that segment to reset the connection.
  */
 static __always_inline void probe_deleted(__u32 id, struct flow *flow)
 {

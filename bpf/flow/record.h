@@ -166,7 +166,7 @@ static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 	return owner;
 }
 
-/* An evicted flow, to be counted after the lock is released. */
+/* Describes an evicted flow, so that it can be counted after the bucket's lock is released. */
 struct victim {
 	bool exists;
 	bool had_timed_out;
@@ -243,8 +243,8 @@ __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 }
 
 /*
- * A quick insertion for a client address and port that have no record yet. Returns false if they may have one, or if
- * the bucket is full. The caller must then use record_insert().
+ * Inserts a flow quickly if the table has no record with the same client address and port. Returns false if such a
+ * record may exist, or if the bucket is full. The caller must then use record_insert().
  */
 __noinline bool record_insert_first(struct flow_entry *entry)
 {
@@ -287,9 +287,10 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 }
 
 /*
- * Returns the states in which to look for a duplicate before this flow is inserted. For UDP they include the confirmed
- * states, because another CPU may have confirmed the flow since the first lookup, and a duplicate could get a different
- * target or source port. For TCP they do not, because a SYN may open a second flow beside a confirmed one.
+ * Returns the flow states that the search for a duplicate must cover before this flow is inserted. For UDP, the search
+ * covers confirmed flows, because another CPU may have confirmed this flow since the first lookup. A duplicate could
+ * then get a different target or source port. For TCP, the search covers only half-open flows, because a SYN may open a
+ * second flow beside a confirmed flow.
  */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {

@@ -44,7 +44,7 @@ static __always_inline bool was_tried(__u32 retries, __u32 target)
 
 /*
  * Whether a retransmitted SYN must go to another target. This is the case if the target has refused the first SYN, or
- * has not answered for half a second. An earlier SYN is treated as a mere duplicate.
+ * has not answered for half a second. A SYN that is repeated sooner is treated as a duplicate.
  */
 static __always_inline bool is_retry_due(const struct flow *flow, const struct settings *settings)
 {
@@ -71,8 +71,8 @@ static __always_inline struct saved_syn *saved_syn_of(const struct flow_entry *e
 }
 
 /*
- * Returns the initial value for a saved SYN's checksum. The checksum detects a saved SYN that belongs to another flow,
- * or that two CPUs wrote at once.
+ * Returns the initial value for the checksum of a saved SYN. The checksum fails if the saved SYN belongs to another
+ * flow, or if two CPUs wrote it at the same time.
  */
 static __always_inline __u32 saved_syn_seed(const struct flow_entry *entry)
 {

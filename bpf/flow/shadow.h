@@ -11,8 +11,8 @@
 #include "select/listener.h"
 
 /*
- * Whether the flow's listener has several ports, so that a target without its own port gets the client's destination
- * port.
+ * Whether the flow's listener has several ports. If so, packets keep their destination port unless the target has a
+ * configured port.
  */
 static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 {
@@ -37,8 +37,8 @@ static __always_inline void shadow_infer_header(struct flow_entry *entry)
 
 /*
  * Looks up the local index of a replicated flow's target, and returns false if this node has no such target. Two
- * targets can match: one with the flow's port, and one that has no port and so uses the VIP's port. The second is
- * preferred if the listener has several ports.
+ * targets with the flow's address can match. One is configured with the flow's port. The other has no configured port,
+ * and so uses the VIP's port. The target without a port is preferred if the listener has several ports.
  */
 __noinline bool shadow_resolve_target(struct flow_entry *entry)
 {

@@ -174,7 +174,7 @@ static __always_inline bool flags_mean_closing(const struct flow *flow, __u8 fla
 	       (flags & FLOW_FIN_TARGET && flags & (flow->mode & MODE_DSR ? FLOW_RESET : FLOW_RESET | FLOW_FIN_CLIENT));
 }
 
-/* Returns 1 if the flow, in this state, keeps new flows from using its source port, and 0 otherwise. */
+/* Returns 1 if a flow in this state blocks its source port for new flows, and 0 otherwise. */
 static __always_inline int ports_held(const struct flow *flow, __u8 state)
 {
 	return flow->source_port && state == FLOW_ESTABLISHED;
@@ -258,8 +258,8 @@ __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event eve
 }
 
 /*
- * Whether an operator has ended this TCP flow while an endpoint could still send. The record of such a flow is kept,
- * because the connection's next packet would otherwise be adopted mid-stream as a new flow.
+ * Whether an operator ended this TCP flow while an endpoint could still send. The record of such a flow is kept.
+ * Without the record, this node would adopt the connection again when its next packet arrives.
  */
 static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 {

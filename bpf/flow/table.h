@@ -23,10 +23,10 @@
 #include "packet/hash.h"
 
 #define WAY_BITS 5
-#define BUCKETS_TRIED 16 /* the most buckets searched per flow; the number of buckets is a multiple of this */
+#define BUCKETS_TRIED 16 /* the search limit for one flow; the number of buckets is a multiple of this value */
 #define NO_FLOW -1
 
-/* The tag of a position that holds no record, but the IPv6 addresses of the flow in the previous position. */
+/* This tag marks a position that holds the IPv6 addresses of the preceding record, instead of a record of its own. */
 #define TAG_V6_ADDRESSES 1
 
 /*
@@ -73,7 +73,7 @@ static __always_inline __u64 way_of(__u32 id)
 	return at_most(id & ((1 << WAY_BITS) - 1), FLOW_WAYS - 1);
 }
 
-/* Returns the first position of the even-odd pair that contains this position or flow id, clamped for the verifier. */
+/* Rounds a position or flow id down to an even position in the bucket. The result is clamped for the verifier. */
 static __always_inline __u64 pair_of(__u32 way)
 {
 	return at_most(way & ((1 << WAY_BITS) - 2), FLOW_WAYS - 2);

@@ -16,7 +16,9 @@
 
 #define RECENT_BYTES_BITS 22
 #define RECENT_HALF_FULL 0x8020000080200000ULL
-/* The most bytes per packet that are counted in the record; the excess of a BIG TCP packet goes to the map. */
+/*
+ * The record counts at most this many bytes of a packet. The rest of a BIG TCP packet is counted in the map "totals".
+ */
 #define RECENT_PACKET_MAX 0x10000
 
 static __always_inline void totals_add_recent(__u64 *packets, __u64 *bytes, __u64 recent)

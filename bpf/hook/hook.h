@@ -46,8 +46,8 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 					      __u32 header_delta);
 
 /*
- * Updates the NIC's checksum of the whole packet (CHECKSUM_COMPLETE). Call it after any change to the packet that is
- * not cancelled out by a matching change to a checksum field.
+ * Updates the NIC's checksum of the whole packet (CHECKSUM_COMPLETE). Call this function after any change to the
+ * packet, unless an update of a checksum field cancels the change out.
  */
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta);
 
@@ -82,7 +82,7 @@ static __always_inline int hook_send(hook_context *context, struct scratch *scra
 /* Parses the packet into scratch->packet. Returns STEP_FIND_CONFIRMED for TCP and UDP. */
 static __always_inline enum step hook_parse(hook_context *context, struct scratch *scratch, bool egress);
 
-/* Returns the verdict for a packet that has left the pipeline with this step. */
+/* Returns the verdict for a packet that leaves the pipeline early. "step" says why it leaves. */
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress);
 
 /*

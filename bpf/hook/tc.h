@@ -9,8 +9,8 @@
 #include "output/send.h"
 
 /*
- * The most header bytes that the pipeline reads: Ethernet, two VLAN tags, the longest IP and transport headers, and the
- * headers that an ICMP error quotes.
+ * The maximum number of header bytes that the pipeline reads. It covers Ethernet, two VLAN tags, the longest IP and
+ * transport headers, and the headers that an ICMP error quotes.
  */
 #define HEADERS 192
 
@@ -137,7 +137,7 @@ static __always_inline void tc_begin(hook_context *context, struct packet *packe
 		bpf_skb_pull_data(context, min_u32(context->len, HEADERS));
 	*packet = (struct packet){
 		.interface = context->ifindex,
-		/* Record a stripped VLAN tag too, because it means that the packet belongs to a VLAN device. */
+		/* A VLAN tag counts even if it was stripped, because the packet still belongs to a VLAN device. */
 		.flags = (context->vlan_present ? PACKET_VLAN : 0) | (context->gso_size ? PACKET_GSO : 0),
 		.gso_size = context->gso_size,
 		.egress = egress,

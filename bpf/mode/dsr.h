@@ -20,7 +20,10 @@
 #include "packet/tunnel.h"
 #include "select/listener.h"
 
-/* A client's first window; any packet within it confirms the flow, because earlier ones may be lost. */
+/*
+ * The assumed size of a client's first window. Any packet within the window confirms the flow, because earlier packets
+ * may have been lost.
+ */
 #define FIRST_WINDOW 65536
 
 static __always_inline bool is_dsr(const struct flow *flow)
@@ -41,8 +44,8 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * Setting a source without a source port makes the flow match no reply. So the flow never conflicts with a flow
-	 * to the same target through another VIP.
+	 * No reply matches a flow that has a source address but no source port. So this flow never conflicts with a
+	 * flow that reaches the same target through another VIP.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* DSR sees no replies, so a timeout is not the target's fault */
@@ -51,7 +54,7 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 		flow->acknowledgment = bpf_ntohl(tcp->seq) + 1;
 }
 
-/* Whether a client's packet is an ACK whose sequence number closely follows the SYN of its half-open flow. */
+/* Whether a client's packet is an ACK with a sequence number just after the SYN of this half-open flow. */
 static __always_inline bool dsr_follows_syn(hook_context *context, const struct packet *packet, const struct flow *flow)
 {
 	const struct tcphdr *tcp = tcp_header(context, packet);

@@ -57,9 +57,9 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 }
 
 /*
- * Sets up a new flow for full NAT and chooses its source address. The flow's destination address may serve as the
- * source only if it belongs to this host. That needs a check, because a wildcard listener also accepts packets for
- * other hosts.
+ * Sets up a new flow for full NAT and chooses its source address. The address that the client connected to may serve as
+ * the source, but only if it belongs to this host. This must be checked, because a wildcard listener also accepts
+ * packets for other hosts.
  */
 static __always_inline enum reason full_nat_begin(struct flow_entry *entry, const struct service *service,
 						  const struct target *target)
@@ -71,9 +71,9 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	if (flow->source)
 		return REASON_NONE;
 	/*
-	 * Use the VIP as the source if it is in the target's subnet. Also use the VIP for a target on this host,
-	 * because no route supplies a source address for it. Such a target uses full NAT only if it is also the client,
-	 * so it can reach the VIP.
+	 * Use the VIP as the source if the VIP is in the target's subnet. Also use the VIP if the target is on this
+	 * host, because no route supplies a source address for a local target. A local target gets full NAT only if it
+	 * is its own client, so it is known to reach the VIP.
 	 */
 	if ((is_in_network_of(target, entry->addresses.vip) || is_on_this_host((struct target *)target)) &&
 	    (service->flags & SERVICE_HAS_VIP || is_own_address(flow->family, entry->addresses.vip))) {
@@ -156,10 +156,10 @@ static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const
 }
 
 /*
- * Keeps a half-open flow alive when its client sends the first RST, and returns whether it did. The target may still
- * have an old connection on this source port, for example after a flood. It then answers the SYN with an ACK, and the
- * client's RST ends the old connection. That frees the port at the target, so the flow keeps the port for the client's
- * next SYN.
+ * Keeps a half-open flow alive when its client sends the first RST. Returns whether the flow was kept. The target may
+ * still have an old connection on this source port, for example after a flood. The target then answers the SYN with an
+ * ACK, and the client's RST ends the old connection. The port is now free at the target, so the flow keeps it for the
+ * client's next SYN.
  */
 static __always_inline bool full_nat_outlives_reset(const struct packet *packet, struct flow_entry *entry)
 {
@@ -172,9 +172,9 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 }
 
 /*
- * Whether a client's packet could reach another client's old connection, which the target may still have on this source
- * port. That is possible until the target sends a SYN-ACK. is_direct_reply() blocks the opposite direction: the old
- * connection's data is not forwarded to the new client.
+ * Whether a client's packet could reach the old connection of another client. The target may still have such a
+ * connection on this source port, until it sends a SYN-ACK. is_direct_reply() protects the opposite direction: it keeps
+ * the old connection's data from reaching the new client.
  */
 static __always_inline bool full_nat_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {

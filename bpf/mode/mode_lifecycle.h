@@ -40,7 +40,7 @@ static __always_inline bool mode_reaches(__u32 flags, const struct target *targe
 	return target && (target->family == family || (flags & SERVICE_TUNNEL && target->family));
 }
 
-/* Whether a target's replies to this client would pass through the data path, for a listener with these flags. */
+/* Whether a target's replies to this client would pass through the data path. "flags" are the listener's flags. */
 static __always_inline bool mode_can_answer(__u32 flags, const struct target *target, const __be32 *client)
 {
 	return nat_can_answer(target, client) || flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN);
@@ -118,8 +118,8 @@ __noinline bool mode_accepts_proof(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether this flow's SYN is retried on another target if its target refuses it. SNI-routed (spliced) flows are
- * excluded, because the SYN proxy does its own retries.
+ * Whether a refused SYN of this flow is retried on another target. SNI-routed (spliced) flows are excluded, because the
+ * SYN proxy does its own retries.
  */
 static __always_inline bool mode_may_repeat_syn(const struct flow *flow)
 {
@@ -212,8 +212,8 @@ static __always_inline bool mode_reopens(const struct flow *flow, const struct s
 }
 
 /*
- * Whether the packet that would open "flow" is only a retransmission of the packet that opened the existing half-open
- * flow "opened".
+ * Whether a packet is only a retransmission. "flow" is the flow that the packet would open, and "opened" is the
+ * existing half-open flow.
  */
 static __always_inline bool mode_repeats(const struct flow *opened, const struct flow *flow)
 {
@@ -270,7 +270,7 @@ static __always_inline bool mode_reply_confirms(hook_context *context, const str
 
 /*
  * Whether a target's packet acknowledges the client's FIN. The result only decides whether a new SYN may replace the
- * flow at once. That is never allowed for an SNI-routed (spliced) flow, so such a flow always gets false.
+ * flow at once. A SYN must never replace an SNI-routed (spliced) flow at once, so the result for such a flow is false.
  */
 static __always_inline bool mode_acknowledges_fin(hook_context *context, const struct packet *packet,
 						  const struct flow *flow)

@@ -11,7 +11,7 @@
 #include "mode/splice.h"
 
 /*
- * Builds the lookup key for a packet that contains the client's real address. That is any packet but a full-NAT reply.
+ * Builds the lookup key for a packet that contains the client's real address. Only full-NAT replies lack that address.
  */
 static __always_inline void mode_plain_key(struct flow_entry *entry, __u8 family, const struct flow_key *key,
 					   enum direction direction, const struct settings *settings)

@@ -51,8 +51,8 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 }
 
 /*
- * Returns a value that depends on every field that mode_rewrite() has read from the flow. Passing this value to
- * flow_is_unchanged() makes the CPU perform that check after those reads.
+ * Returns a value that depends on all flow fields that mode_rewrite() has read. Pass the value to flow_is_unchanged().
+ * The data dependency makes the CPU read those fields first, and validate the record afterwards.
  */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {
@@ -163,7 +163,7 @@ static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, b
 	return !to_target || !(rewrite->mode & MODE_FULL_NAT) || mtu >= SHARED_MTU_MIN;
 }
 
-/* Whether ICMP errors for this listener can be forwarded without a flow record, by selecting the target by hash. */
+/* Whether this listener's ICMP errors can be forwarded without a flow record. The target is then selected by hash. */
 static __always_inline bool mode_needs_no_record(const struct service *service)
 {
 	return service && service->flags & SERVICE_DSR;

@@ -79,9 +79,10 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 }
 
 /*
- * Records a client's FIN; call this before the FIN is applied to the flow. A target that closes last is recognized by
- * its acknowledgment of the client's FIN. That is reliable only if all of the client's FINs had the same sequence
- * number and the flow is not SYN-proxied (spliced). GUARD_FIN_TRUSTED records whether it is reliable for this flow.
+ * Records a client's FIN. Call this function before the FIN is applied to the flow. If the target closes last, its
+ * close is recognized by its ACK of the client's FIN. This method is reliable only if all of the client's FINs had the
+ * same sequence number and the flow is not SYN-proxied (spliced). GUARD_FIN_TRUSTED records whether both conditions
+ * hold.
  */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {
@@ -123,7 +124,10 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 		return false;
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
-	/* Mark the probe as sent. may_be_closed() reads this field as GUARD_FIN_AGE, so use the lowest age. */
+	/*
+	 * Mark the probe as sent. The value is 1, because may_be_closed() also reads this field as GUARD_FIN_AGE, in
+	 * which 1 is the lowest age.
+	 */
 	flow->answered = 1;
 	flow->seen = jiffies();
 	record_write(entry, SHADOWED);

@@ -17,10 +17,13 @@
 #include "flow/syn_challenge.h"
 #include "select/listener.h"
 
-/* Ports tried per search. Many tries are needed, because a SYN can reuse fewer than half of the ports in TIME-WAIT. */
+/*
+ * How many ports a search tries. The number is high, because a given SYN can reuse fewer than half of the ports that
+ * are in TIME-WAIT.
+ */
 #define PORT_TRIES 64
 #define FRESH_TRIES 8 /* after this many tries, a recently used port is accepted */
-#define FLOOD_SAMPLE 16 /* a search that finds this many half-open flows assumes a SYN flood */
+#define FLOOD_SAMPLE 16 /* a search assumes a SYN flood once it has found this many half-open flows */
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* consecutive tries with one source address */
 #define RESERVE_TRIES 4
 #define HANDSHAKE_SECONDS 2 /* how long a half-open flow's port is protected from unverified SYNs */
@@ -33,17 +36,18 @@
 /* The side effects of giving a source port to a new flow, from the most harmless to the worst. */
 enum port_cost {
 	PORT_FRESH,
-	PORT_CLOSED, /* the record of a closed connection is freed early */
+	PORT_CLOSED, /* the new flow frees the record of a closed connection early */
 	PORT_TIME_WAIT, /* the target has the port in TIME-WAIT, so the new connection cannot use TCP timestamps */
 	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
 	PORT_MAY_COLLIDE,
-	PORT_SILENT, /* a connection that has timed out or was reset by its client is ended */
-	PORT_HALF_OPEN, /* an incomplete handshake is aborted; that handshake may have been forged anyway */
+	PORT_SILENT, /* the new flow ends a connection that has timed out or was reset by its client */
+	PORT_HALF_OPEN, /* the new flow aborts an incomplete handshake, which may have been forged anyway */
 	PORT_BUSY,
 };
 
 /*
- * Records that the target has a flow's source port in TIME-WAIT, and the high bits of the flow's last sequence number.
+ * Records that the target has a flow's source port in TIME-WAIT. Also stores the high bits of the flow's last sequence
+ * number.
  */
 __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 {
@@ -64,9 +68,9 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * Returns the cost of giving a port that may be in TIME-WAIT to a SYN with this sequence number. The number's high bits
- * must exceed the stored bits by at least 2, because the previous client may have sent more data after they were
- * stored.
+ * Returns the cost of reusing a port for a SYN with this sequence number. If the port is in TIME-WAIT, the high bits of
+ * the number must exceed the stored bits by at least 2. The margin is needed because the previous client may have sent
+ * more data after the bits were stored.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -200,9 +204,9 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Ends the flow that uses a source port, if the cost of doing so does not exceed "most". The parameter "id" is NO_FLOW,
- * or a flow from a peer or an upgrade that needs exactly this port. That flow is never ended here, and it displaces any
- * flow that is not established, whatever the cost.
+ * Ends the flow that uses a source port, unless the cost exceeds "most". The parameter "id" is normally NO_FLOW.
+ * Otherwise it names a flow that was copied from a peer or during an upgrade, and that needs exactly this port. The
+ * copied flow is never ended here. It displaces any non-established flow, whatever the cost.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -219,8 +223,8 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the entry's translated source address equals its VIP. Such a flow must be stored with SOURCE_VIP, as peers
- * store it, because flows are compared by flow.source and not by the address itself.
+ * Whether the entry's translated source address equals its VIP. If so, flow.source must be set to SOURCE_VIP, as it is
+ * on peers. The reason is that lookups compare flow.source, and not the address that it stands for.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {

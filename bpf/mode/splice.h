@@ -54,8 +54,8 @@ static __always_inline bool is_binding(const struct flow *flow)
 }
 
 /*
- * Whether the pipeline must ignore a packet because it is part of a proxied handshake, which only weir_hello may
- * advance.
+ * Whether the pipeline must ignore a packet because it belongs to a proxied handshake. Only the SYN proxy (weir_hello)
+ * may handle such a handshake.
  */
 static __always_inline bool splice_ignores(const struct packet *packet, const struct flow *flow,
 					   enum direction direction)

@@ -9,7 +9,7 @@
 #include "order/entry.h"
 
 /*
- * During an upgrade, merges a flow of the old table into the copy that this table already has. If the flow has ended in
+ * During an upgrade, merges a flow of the old table into its existing copy in the new table. If the flow has ended in
  * the old table, its end is not reported a second time.
  */
 static __always_inline void merge_earlier(const struct flow_order *order, __u32 id, struct flow *flow,
@@ -109,7 +109,10 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.answered = order->answered;
 	entry->flow.owner = 0;
 	entry->flow.target = index;
-	/* For UDP this union holds target_checked. Some older versions did not set it, so it is not copied. */
+	/*
+	 * For UDP, this union holds target_checked. The value is not copied, because some older versions did not set
+	 * it.
+	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :
 								      entry->flow.seen;

@@ -5,7 +5,9 @@
 
 #include "flow/record.h"
 
-/* Fills in the entry from the command, as the replica of a peer's flow whose last report has just arrived. */
+/*
+ * Fills in the entry from the command. The entry gets the state FLOW_SHADOWED, as if a peer had just reported the flow.
+ */
 static __always_inline void entry_from_order(struct flow_entry *entry, const struct flow_order *order,
 					     const struct settings *settings)
 {
@@ -55,9 +57,9 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Whether the FINs and RSTs that a peer reports apply to this node's flow with the same addresses and ports. They do
- * not apply if the peer's connection is older than this node's flow by more than half a second, which is the allowance
- * for the report's delay.
+ * Whether a peer's report of FINs and RSTs applies to this node's flow, which has the same addresses and ports. The
+ * report does not apply if the peer's connection began more than half a second before this node's flow. The half second
+ * allows for the report's delay.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

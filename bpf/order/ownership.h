@@ -12,8 +12,8 @@
 #include "order/entry.h"
 
 /*
- * Adds the FINs and RSTs that a peer has seen to the local flow. Two nodes can forward the same connection, while the
- * VIP moves or if the two directions take different nodes. Each node then sees only some of the FINs and RSTs.
+ * Copies a peer's FIN and RST flags to the local flow. Two nodes can forward the same connection, either while the VIP
+ * moves or because the two directions pass through different nodes. Each node then sees only some of the FINs and RSTs.
  */
 static __always_inline void merge_close_flags(__u32 id, const struct flow *flow, const struct flow_entry *entry)
 {
@@ -58,9 +58,9 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether the command is outdated, because another peer owns a newer connection from the same client port. This can
- * happen when the reporting peer was partitioned, or has taken over a dead node's flows, and so missed a connection's
- * end.
+ * Whether the command is outdated, because another peer owns a newer connection from the same client port. The
+ * reporting peer has then missed the end of the old connection. That can happen after a network partition, or after the
+ * peer has taken over the flows of a dead node.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {
@@ -110,8 +110,8 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 }
 
 /*
- * Copies the command's replicated flow to scratch->shadow. Returns false unless the command's peer still owns that
- * flow.
+ * Copies the replicated flow that the command names to scratch->shadow. Returns false if the peer in the command does
+ * not own that flow.
  */
 static __always_inline bool read_owned_shadow(const struct flow_order *order, struct scratch *scratch)
 {
@@ -157,9 +157,9 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Takes over a newly replicated flow if this node has already adopted its connection mid-stream. The connection's
- * packets then arrived before the replica, and would otherwise have caused the takeover themselves. They may have
- * included the FINs, so without a takeover the peer could count the connection as open until it times out.
+ * Takes over a newly replicated flow if this node has already adopted the same connection mid-stream. Normally a packet
+ * triggers the takeover, but here the packets arrived before the replica. Those packets may have included the FINs. So
+ * without a takeover, the peer could count the connection as open until it times out.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

@@ -16,7 +16,10 @@
 #include "packet/fragment.h"
 
 #define QUEUE_MAX_FRAGMENTS 512 /* fragments beyond this limit are passed to the kernel */
-/* The limit for TCP segments. It leaves space for fragments, and keeps one trip through the queue below 13 ms. */
+/*
+ * The queue's limit for TCP segments. The limit leaves space for fragments, and ensures that one trip through the queue
+ * takes less than 13 ms.
+ */
 #define QUEUE_MAX_SEGMENTS 256
 #define FRAGMENT_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */
 #define SEGMENT_TIMEOUT_DIVISOR \

@@ -24,8 +24,8 @@
 
 /*
  * Whether a packet from the network has a loopback address, and so must be forged (RFC 1122 section 3.2.1.3). The
- * kernel normally drops such packets itself, but not if route_localnet is set, as targets on a loopback address
- * require.
+ * kernel normally drops such packets itself. But targets on a loopback address require route_localnet, and that setting
+ * disables the kernel's check.
  */
 static __always_inline bool is_loopback_martian(const struct packet *packet)
 {
@@ -37,9 +37,9 @@ static __always_inline bool is_loopback_martian(const struct packet *packet)
 #define VLAN_NUMBER 0x0fff
 
 /*
- * Whether a packet has more VLAN tags than parse() reads, and all tags that were read are priority tags (VLAN 0, IEEE
- * 802.1p). The kernel strips any number of priority tags, so an attacker could use them to hide a loopback address from
- * this program. No host sends such a packet by accident.
+ * Whether a packet has too many VLAN tags for parse(), and all parsed tags are priority tags (VLAN 0, IEEE 802.1p). The
+ * kernel strips any number of priority tags, so an attacker could use them to hide a loopback address from this
+ * program. No host sends such a packet by accident.
  */
 __noinline bool has_excess_priority_tags(hook_context *context, struct packet *packet, enum reason reason)
 {

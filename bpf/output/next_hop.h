@@ -174,7 +174,10 @@ static __always_inline void hop_resolve(hook_context *context, const struct pack
 		hop_to_stack(&rewrite->hop, fib_failure_reason(result, &fib, family));
 }
 
-/* Looks up the next hop for scratch->packet, and stores it in scratch->rewrite. A non-inlined hop_resolve(). */
+/*
+ * Looks up the next hop for scratch->packet, and stores it in scratch->rewrite. This function is a non-inlined wrapper
+ * of hop_resolve().
+ */
 __noinline int hop_lookup(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -214,8 +217,8 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 	struct target_counters *counters = counters_of(scratch->rewrite.target);
 
 	/*
-	 * Reuse a failed lookup (HOP_STACK) only for the same incoming interface, because the interface may have caused the
-	 * failure.
+	 * A failed lookup (HOP_STACK) is reused only for packets from the same incoming interface, because that
+	 * interface may have caused the failure.
 	 */
 	if (counters && target_hop_is_fresh(counters, settings, jiffies()) &&
 	    (counters->hop.interface != HOP_STACK || counters->hop_arrival == scratch->packet.interface)) {

@@ -94,7 +94,7 @@ static __always_inline bool is_translated_at_egress(const struct packet *packet,
 	       is_own_address(packet->family, rewrite->source.address);
 }
 
-/* Converts the reason why a packet cannot be redirected into the corresponding reason for a reply. */
+/* Maps an obstacle (the reason why a packet cannot be redirected) to the equivalent reason for a reply. */
 static __always_inline enum reason reply_obstacle(const struct packet *packet, const struct rewrite *rewrite,
 						  const struct hop *hop, enum reason obstacle)
 {
@@ -116,7 +116,7 @@ static __always_inline enum reason reply_obstacle(const struct packet *packet, c
 	return is_translated_at_egress(packet, rewrite, hop) ? REASON_REPLY_BY_STACK : obstacle;
 }
 
-/* Whether a packet that cannot be redirected for this reason is passed to the stack untranslated. */
+/* Whether this obstacle (a reason that prevents a redirect) sends the packet to the kernel's stack untranslated. */
 static __always_inline bool stays_untranslated(enum reason obstacle)
 {
 	return obstacle == REASON_REPLY_TTL_EXCEEDED || obstacle == REASON_REPLY_MTU_EXCEEDED ||

@@ -19,8 +19,8 @@
 #define IPV6_MINIMUM_MTU 1280 /* RFC 8200 section 5 */
 #define ICMPV6_ERROR_MAX_BYTES IPV6_MINIMUM_MTU /* RFC 4443 section 2.4 (c) */
 /*
- * The rate limit for ICMP errors, per second and CPU, which is also the burst size. RSTs need no limit, because an RST
- * is no larger than the packet that it answers.
+ * Each CPU sends at most this many ICMP errors per second, and may send them in one burst. RSTs need no limit, because
+ * an RST is no larger than the packet that it answers.
  */
 #define ANSWER_RATE 1000
 #define ICMP_PORT_UNREACHABLE 3
@@ -275,8 +275,8 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * Resets the receiver of a deleted flow's segment. The segment is turned into an RST and a copy is injected at ingress,
- * where track_deleted() forwards it.
+ * Resets the endpoint to which a deleted flow's segment was addressed. This function turns the segment into an RST and
+ * injects a copy at ingress, where track_deleted() forwards it.
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {
@@ -295,9 +295,9 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 }
 
 /*
- * Returns the MTU to report in a "packet too big" error. An IPv6 client on this host is told the minimum MTU. Such a
- * client sends packets of 64 kB, and Linux ignores a reported MTU for a local address unless it is below the MTU of
- * that address's interface.
+ * Returns the MTU to report in a "packet too big" error. For an IPv6 client on this host, the result is the minimum
+ * MTU. Such a client sends packets of 64 kB. For a local address, Linux accepts a reported MTU only if it is below the
+ * MTU of the interface that has the address.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {

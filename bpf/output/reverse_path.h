@@ -42,8 +42,8 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 }
 
 /*
- * Whether the packet has a VLAN tag and "expected" is a VLAN device, bridge or bond, which could be the packet's real
- * incoming interface.
+ * Whether the packet may really have arrived on the interface "expected". That is possible if the packet has a VLAN tag
+ * and "expected" is a VLAN device, a bridge or a bond.
  */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {

@@ -11,7 +11,7 @@
  * preserved from one TC hook to the next, but the stack and queueing disciplines overwrite it.
  */
 #define SENT_MARK_0 0x77656972
-#define SENT_MARK_1 0xffffffff /* cannot occur by chance: the stack keeps small IP option lengths in this word */
+#define SENT_MARK_1 0xffffffff /* never occurs by chance: the stack stores small IP option lengths in this word */
 
 static __always_inline void mark_sent(hook_context *context)
 {
@@ -77,9 +77,9 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
 
 /*
  * Whether a packet for this host must be redirected to the loopback interface, because Linux would refuse it on any
- * other. There are two cases. First, the destination is ::1, for which IPv6 has no route_localnet (RFC 4291 section
- * 2.5.3). Second, the source is a local address. That is the VIP if this host is the client, or the full-NAT source
- * address of a peer's flow to a server on this host.
+ * other interface. There are two cases. In the first, the destination is ::1, and IPv6 has no route_localnet (RFC 4291
+ * section 2.5.3). In the second, the source is a local address. The source is the VIP if this host is the client. It is
+ * a full-NAT source address if a peer's flow leads to a server on this host.
  */
 static __always_inline bool needs_loopback(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {

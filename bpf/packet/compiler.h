@@ -45,8 +45,8 @@ static __always_inline __u32 jiffies(void)
 }
 
 /*
- * Returns the jiffies from one time to another, or 0 if "from" is later. That happens if another CPU has just written
- * it.
+ * Returns the jiffies from one time to another, or 0 if "from" is later than "to". That can happen if another CPU has
+ * just updated the timestamp "from".
  */
 static __always_inline __u32 elapsed(__u32 from, __u32 to)
 {

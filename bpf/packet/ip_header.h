@@ -30,7 +30,10 @@ static __always_inline bool ipv4_write(hook_context *context, const struct ip_fi
 	if (!words)
 		return false;
 	((__be16 *)words)[-1] = bpf_htons(ETH_P_IP);
-	/* Write whole words and compute the checksum from registers. Reading narrow stores back would stall the CPU. */
+	/*
+	 * Write whole words, and compute the checksum from registers. The CPU would stall if it wrote single fields and
+	 * then read them back as words.
+	 */
 	words[0] = first;
 	words[1] = second;
 	words[2] = third | ~checksum_fold((__u64)first + second + third + from + to) << 16;

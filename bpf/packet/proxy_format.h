@@ -8,7 +8,7 @@
 
 #include "packet/packet.h"
 
-#define PROXY_OFFSETS 256 /* bounds offsets for the verifier; exceeds the IP, TCP and PROXY headers together */
+#define PROXY_OFFSETS 256 /* an upper bound on offsets, for the verifier; the IP, TCP and PROXY headers fit */
 
 /* Appends bytes. The length must be a compile-time constant. */
 static __always_inline __u32 append(struct answer *answer, __u32 at, const void *bytes, __u32 length)
@@ -46,8 +46,8 @@ __noinline int append_number(__u32 at, __u32 separator, __u32 number, __u32 base
 }
 
 /*
- * Returns a bit mask of the 16-bit groups of an IPv6 address that are written as "::". They are the longest run of two
- * or more zero groups, or the first such run if there is a tie (RFC 5952).
+ * Returns a bit mask that marks the 16-bit groups which "::" replaces in an IPv6 address. "::" replaces the longest run
+ * of two or more zero groups, or the first such run if there is a tie (RFC 5952).
  */
 static __always_inline __u32 elided_groups(const __be16 *groups)
 {

@@ -20,8 +20,9 @@ enum option_kind {
 };
 
 /*
- * Returns the offset of the next option, negated if the current one has this kind. Returns 0 if the options end here or are
- * malformed. It is a global function, so the verifier checks it once and not for each path through the earlier options.
+ * Returns the offset of the next TCP option. The result is negated if the current option has this kind. Returns 0 if
+ * the options end here or are malformed. This function is global, so that the verifier checks it once and not for each
+ * path through the earlier options.
  */
 __noinline int option_next(hook_context *context, __u32 at, __u32 end, __u32 kind)
 {
@@ -57,8 +58,8 @@ __noinline int option_find(hook_context *context, __u32 transport, __u32 kind)
 }
 
 /*
- * Overwrites a byte of an option with a NOP, and returns the checksum delta. A byte at an odd offset is the second byte
- * of its checksum word.
+ * Overwrites one byte of a TCP option with a NOP, and returns the checksum delta. The checksum adds 16-bit words, so
+ * the delta depends on whether the offset is odd or even.
  */
 __noinline int option_byte_erase(hook_context *context, __u32 at)
 {

@@ -65,9 +65,9 @@ static __always_inline enum reason note_header_sent(struct flow_entry *entry)
 }
 
 /*
- * Handles a client's packet that acknowledges the SYN-ACK: either sends the PROXY header in its place, or delays the
- * packet. has_data is true if the packet has data or a FIN, which the client would have to retransmit if it were
- * dropped.
+ * Handles a client's packet that acknowledges the SYN-ACK. The packet is either replaced with the PROXY header or
+ * delayed. has_data is true if the packet has data or a FIN. Dropping such a packet would force the client to
+ * retransmit it.
  */
 static __always_inline enum step send_header_or_wait(hook_context *context, struct scratch *scratch, bool has_data,
 						     const struct settings *settings)
@@ -168,8 +168,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		note_refusal(entry);
 	} else if (flags == (TCP_SYN | TCP_ACK) && !is_spliced(&entry->flow)) {
 		/*
-		 * Any SYN-ACK shows that the target has forgotten earlier connections, even one that answers an older
-		 * SYN.
+		 * A SYN-ACK shows that the target has forgotten earlier connections. This holds even if the SYN-ACK
+		 * answers an older SYN.
 		 */
 		end_earlier_flows(scratch);
 		if (acknowledgment + scratch->rewrite.header_shift == first_sequence(&entry->flow))
@@ -179,9 +179,9 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 }
 
 /*
- * Handles a packet of a flow whose PROXY header is not yet acknowledged. A client's non-initial fragments are dropped.
- * The target could otherwise combine them with a first fragment that an earlier flow has forwarded, and so receive data
- * before the header.
+ * Handles a packet while the target has not yet acknowledged the flow's PROXY header. A client's non-initial fragments
+ * are dropped. An earlier flow may have forwarded the first fragment, so the target could otherwise reassemble the
+ * datagram and receive data before the header.
  */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
 {

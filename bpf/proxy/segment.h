@@ -31,8 +31,8 @@ static __always_inline void answer_turn_around(struct answer *answer, const stru
 }
 
 /*
- * How many of the packet's payload bytes can be sent together with the PROXY header: all or none. A packet with a FIN
- * must wait, because only a confirmed flow tracks FINs.
+ * Returns how many of the packet's payload bytes can be sent together with the PROXY header: either all or none. A
+ * packet with a FIN must wait until the flow is confirmed, because only a confirmed flow tracks FINs.
  */
 __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 {

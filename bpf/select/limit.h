@@ -24,9 +24,9 @@ enum limit_action {
 
 /*
  * Takes a token from a bucket, and returns false if the bucket is empty. *full_at is the time at which the bucket will
- * be full. If that time is further ahead than the capacity allows, the rate has been reconfigured, and the bucket is
- * reset to full. The clock must be read after *full_at. Otherwise a bucket that another CPU has just emptied could
- * appear to be too far ahead, and would be reset by mistake.
+ * be full. That time can be further ahead than the capacity allows, but only after the rate has been reconfigured. The
+ * bucket is then reset to full. The clock must be read after *full_at. Otherwise, if another CPU has just emptied the
+ * bucket, the time could appear too far ahead and cause a wrong reset.
  */
 static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 capacity, enum limit_action action)
 {
@@ -87,8 +87,8 @@ static __always_inline bool limit_target(__u32 target, const struct settings *se
 }
 
 /*
- * Whether the client's limit (if "source" is set) or the target's limit applies to this flow. A limit that counts only
- * completed handshakes does not apply to UDP.
+ * Whether a rate limit applies to this flow. "source" selects the client's limit if true, and the target's limit if
+ * false. A limit does not apply to UDP if it counts only completed handshakes.
  */
 static __always_inline bool limit_applies(bool source, const struct flow_entry *entry, const struct settings *settings)
 {
@@ -150,7 +150,7 @@ __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool sour
 	return REASON_NONE;
 }
 
-/* Whether a flow cannot move to the target in the entry, because of that target's connection limit or rate limit. */
+/* Whether the connection limit or rate limit of the entry's target prevents a flow from moving to that target. */
 __noinline bool limit_refuses_reselect(struct flow_entry *entry)
 {
 	const struct settings *settings = settings_find();

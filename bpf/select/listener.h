@@ -50,8 +50,8 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 }
 
 /*
- * Whether a packet may be addressed to a full-NAT source address. The filter of cannot_be_vip() covers these addresses
- * too.
+ * Whether a packet may be addressed to a full-NAT source address. cannot_be_vip() can answer that, because its filter
+ * includes the source addresses as well as the VIPs.
  */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {

@@ -18,7 +18,7 @@
 #define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE)
 #define MEMBERS_UNLISTED 0xffff /* stored instead of the number of active targets if the member list does not fit */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
-#define MEMBERS_SEARCHED 1024 /* the most targets searched; only host names with many addresses can exceed this */
+#define MEMBERS_SEARCHED 1024 /* the limit for a search among targets; only DNS names can yield more targets */
 #define SLOTS_IN_PART 96 /* Maglev slots searched per call; kept low because the verifier follows each iteration */
 #define PARTS_SEARCHED 86 /* enough calls to search 8,209 slots; any larger Maglev table has a member list */
 

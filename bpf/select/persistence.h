@@ -12,8 +12,8 @@
 #include "select/persistence_key.h"
 
 /*
- * Checks whether the nth target of the group, active or draining, has the address in the persistence entry "stored".
- * Returns the target's index if it does, 0 if it does not, and -1 if n is past the last target.
+ * Compares the address of the group's nth target with the persistence entry "stored". The target may be active or
+ * draining. Returns the target's index if the addresses match, 0 if they differ, and -1 if n is past the last target.
  */
 __noinline int member_on_server(struct choice *choice, struct persistence *stored, __u32 n)
 {
@@ -63,9 +63,10 @@ static __always_inline int stored_target(struct choice *choice, struct persisten
 }
 
 /*
- * Returns the cache entry that remembers the target of a new client's first connection, for one to two seconds. Without
- * this cache, round robin or least connections would send the client's simultaneous connections to different targets,
- * because no persistence entry exists until a handshake completes. A flood can do no more harm than to evict entries.
+ * Returns the cache entry for a new client. The entry remembers the target of the client's first connection for one to
+ * two seconds. No persistence entry exists until a handshake completes. So without this cache, round robin or least
+ * connections would send the client's simultaneous connections to different targets. At worst, a flood evicts entries
+ * from the cache.
  */
 static __always_inline struct first_choice *first_choice_of(__u32 client)
 {

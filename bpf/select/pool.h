@@ -43,7 +43,7 @@ struct search {
 	__u32 load; /* load, weight and target describe the best target so far; weight is 0 until there is one */
 	__u16 weight;
 	__u16 target;
-	__u16 preferred; /* the target from the Maglev slot; it wins ties, so that ties are resolved by weight */
+	__u16 preferred; /* the target in the Maglev slot; it wins a tie, so ties are split by weight */
 	bool has_room; /* the best target is below its limit, even with its pending handshakes */
 };
 
@@ -109,7 +109,8 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	if (!packet || !service || !choice || !settings)
 		return -REASON_NO_TARGET;
 	/*
-	 * A connection that is adopted mid-stream already has a target, and persistence or the hash is the best guess.
+	 * A connection that is adopted mid-stream already has a target, but this node does not know which. The best
+	 * guess is the persistence entry or, without an entry, the hash.
 	 */
 	if (!is_syn(packet) && !is_udp(packet))
 		return index >= 0 ? index : (__u16)slot_target(choice->slice.offset + choice->slot);
@@ -133,8 +134,8 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 }
 
 /*
- * Records a selection by pool_select() once the flow is opened. It updates the round robin counter, the cache of new
- * clients' targets, and the target's count of pending handshakes.
+ * Records the choice of pool_select() after the flow has been opened. Updates the round robin counter, the target cache
+ * for new clients, and the target's count of pending handshakes.
  */
 __noinline int pool_commit(struct packet *packet, struct service *service, struct choice *choice, __u32 target)
 {

@@ -12,9 +12,9 @@ static __always_inline bool is_always_answered(enum reason reason)
 }
 
 /*
- * Whether a packet that is dropped for this reason is answered with an RST or an ICMP error. There is no answer if only
- * the flow's own target is unknown, while the group has other targets. That connection may still be valid, because this
- * node may not yet know all targets of the peer that owned the flow.
+ * Whether a dropped packet with this reason is answered with an RST or an ICMP error. There is no answer if this node
+ * does not know the flow's target but the group has other targets. Such a connection may still be valid: the flow came
+ * from a peer, and this node may not yet know all of that peer's targets.
  */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {

@@ -129,8 +129,9 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether to drop a segment that has the addresses and ports of the connection in "hello", but not its sequence
- * numbers. Once the target has answered the SYN, only such an RST is dropped, because it would end the new flow.
+ * Whether to drop a foreign segment. Such a segment has the addresses and ports of the connection in "hello", but its
+ * sequence numbers do not match. Once the target has answered the SYN, a foreign segment is dropped only if it is an
+ * RST, which would end the new flow.
  */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
 {
@@ -141,12 +142,15 @@ static __always_inline bool blocks_foreign(const struct hello *hello, const stru
 enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the first segment of a new connection */
-	/* Probably a later segment that has overtaken the first. It is not buffered, because it is easy to forge. */
+	/*
+	 * This is probably a later segment that has overtaken the first segment. It is not buffered, because such a
+	 * segment is easy to forge.
+	 */
 	COOKIE_LATER_SEGMENT,
 };
 
 /*
- * Whether a flow's target may have closed its socket, and would therefore answer a segment of the client's next
+ * Whether a flow's target may have closed its socket. If so, the target would answer the segments of the client's next
  * connection with an RST.
  */
 static __always_inline bool target_may_have_closed(const struct flow *flow)
@@ -168,8 +172,8 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * An offset of 0 means that the SYN cookie is valid. The segment then opens a new connection, unless it belongs
-	 * to an existing SYN-proxied flow that has seen no new SYN.
+	 * An offset of 0 means that the SYN cookie is valid, so the segment opens a new connection. The exception is a
+	 * segment of an existing SYN-proxied flow, if that flow has seen no new SYN.
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
@@ -213,8 +217,8 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 }
 
 /*
- * Removes the unconfirmed and replicated flows that have the new connection's addresses and ports. A replicated flow
- * must go, or the target's next packet would make this node take it over.
+ * Removes the unconfirmed and replicated flows that have the new connection's addresses and ports. If a replicated flow
+ * remained, the target's next packet would make this node take that flow over.
  */
 static __always_inline void remove_previous_records(struct hello *hello, struct flow_entry *entry)
 {
@@ -251,8 +255,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Make sure that the timer packet (tick.h) is circulating. It starts as a copy of this packet, which must have
-	 * no IP options, because the copy is later rewritten into other segments.
+	 * Make sure that the timer packet (tick.h) is circulating. The timer packet starts as a copy of this packet,
+	 * and is later rewritten into other segments. That works only if this packet has no IP options.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);

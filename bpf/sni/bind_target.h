@@ -14,8 +14,8 @@
 #include "sni/route_mark.h"
 
 /*
- * Confirms the flow, and applies the FIN flags in "fins". Returns false if the flow conflicts with another one, for
- * example from the same client port to the same target.
+ * Confirms the flow, and applies the FIN flags in "fins". Returns false if the flow conflicts with another flow, for
+ * example a flow from the same client port to the same target.
  */
 static __always_inline bool confirm_spliced(struct scratch *scratch, __u8 fins)
 {
@@ -81,8 +81,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 }
 
 /*
- * Whether this target's packet may confirm the flow. A flow with a PROXY header is confirmed only by the target's ACK
- * of that header or by the target's RST, and the packet must pass the reverse path check.
+ * Whether this packet from the target may confirm the flow. Only flows with a PROXY header are restricted. The packet
+ * must then acknowledge that header or be an RST, and it must pass the reverse path check.
  */
 static __always_inline bool may_confirm(hook_context *context, struct scratch *scratch, const struct segment *segment)
 {
@@ -151,7 +151,10 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	end_previous_flow(hello, entry);
 	if (!has_pending_bytes(hello, &entry->flow))
 		return REASON_NONE; /* the caller confirms the flow, and that writes it to the table */
-	/* Remove any closing flow from this client port through another VIP, because it would capture the replies. */
+	/*
+	 * A closing flow may lead from this client port to the target through another VIP. Remove that flow, because it
+	 * would capture the replies.
+	 */
 	resolve_conflicts(entry);
 	hello_enter(hello, STAGE_REPLAYING);
 	hello_back_off(hello, settings->hz / REPLAYS_A_SECOND, settings);
@@ -159,8 +162,8 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 }
 
 /*
- * Learns from a target's SYN-ACK which TCP options to offer to later clients. Returns whether the current client may
- * have been offered an MSS that is too large.
+ * Learns from a target's SYN-ACK which TCP options this host should offer to later clients. Returns true if the MSS
+ * that this host offered to the current client may be too large.
  */
 __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 {
@@ -171,8 +174,8 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * The client may have been offered a larger MSS if the limit was lowered after our SYN-ACK. That SYN-ACK's time
-	 * is not stored, so assume the longest possible delay.
+	 * If the MSS limit was lowered after this host sent its SYN-ACK, the client may have been offered a larger MSS.
+	 * The time of that SYN-ACK is not stored, so assume the earliest possible time.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

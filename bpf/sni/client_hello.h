@@ -21,8 +21,8 @@
 #define NAME_MAX_BYTES 254 /* including a trailing dot */
 
 /*
- * The parser's functions return READ_ON (continue), READ_MORE or an enum hello_outcome. As their result, HELLO_ROUTED
- * only means that a server name was found, not that a route matches it.
+ * The parser's functions return READ_ON (continue), READ_MORE or an enum hello_outcome. When they return HELLO_ROUTED,
+ * it only means that a server name was found, not that a route matches the name.
  */
 #define READ_ON -1
 #define READ_MORE -2 /* the parser needs more bytes from the client */
@@ -33,7 +33,7 @@
  */
 enum field {
 	FIELD_MESSAGE, /* the handshake message's type and length */
-	FIELD_SESSION, /* FIELD_SESSION to FIELD_EXTENSIONS are the length prefixes of those TLS vectors */
+	FIELD_SESSION, /* this value and the next three stand for the length prefixes of TLS vectors */
 	FIELD_CIPHERS,
 	FIELD_COMPRESSIONS,
 	FIELD_EXTENSIONS,
@@ -231,8 +231,8 @@ static __always_inline void name_copy(struct sni_key *key, const struct hello *h
 }
 
 /*
- * Finds the SNI route for the exact server name or, failing that, for the name with "*" as its first label. Stores the
- * route in binding->route, or returns false if there is none.
+ * Finds the SNI route for the server name. If no route has the exact name, the first label is replaced with "*" and the
+ * lookup is repeated. Stores the route in binding->route, or returns false if there is none.
  */
 __noinline bool sni_route_find(struct hello *hello)
 {

@@ -44,9 +44,9 @@ static __always_inline __u32 cookie_scale(__u32 cookie)
 }
 
 /*
- * Returns the length of a cookie period in jiffies. A SYN cookie is valid in the period in which it was made and in the
- * next. A period is at least as long as the ClientHello timeout, because a client may need its cookie until then: its
- * ACK may have been lost, or its table entry evicted.
+ * Returns the length of a cookie period in jiffies. A SYN cookie is valid until the end of the next period. A period is
+ * at least as long as the ClientHello timeout, because a client may need its cookie until that timeout. This happens if
+ * the client's ACK was lost or its table entry was evicted.
  */
 static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct settings *settings)
 {

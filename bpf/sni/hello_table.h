@@ -15,8 +15,8 @@
 #include "sni/segment.h"
 
 /*
- * How often to spin on a set's lock. Two nested loops of this length take 0.1 ms, which is ample because the lock is
- * held for only a few microseconds.
+ * The number of iterations in each of the two nested loops that spin on a set's lock. The loops take 0.1 ms in total,
+ * which is ample because the lock is held for only a few microseconds.
  */
 #define LOCK_TRIES 256
 
@@ -138,9 +138,9 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot that remembers the SYN cookie of an evicted connection; 0 means that the slot is empty. The cookie
- * is stored if some of the client's bytes had been acknowledged. The client will not retransmit those bytes and would
- * wait forever, so its next segment is answered with an RST.
+ * Returns the slot that remembers the SYN cookie of an evicted connection. An empty slot holds 0. The cookie is stored
+ * if this host had already acknowledged some of the client's bytes. The client will not retransmit those bytes and
+ * would wait forever, so its next segment is answered with an RST.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -169,7 +169,7 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 		return HELLO_WAYS;
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
-	/* An evicted client that missed our ACK resends everything from the start, so it needs no RST. */
+	/* An evicted client may have missed our ACK. It then resends all its data, so it needs no RST. */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;
 	hello_end(hello, way < HELLO_WAYS ? HELLO_ABANDONED : HELLO_EVICTED);

@@ -36,8 +36,8 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 }
 
 /*
- * Records a target's MSS if it is below the client's MSS, and returns whether it is. An equal MSS is ignored, because
- * some targets merely echo a client's small MSS. One client could otherwise lower the MSS that all others are offered.
+ * Records a target's MSS and returns true, provided that it is below the client's MSS. An equal MSS is ignored, because
+ * some targets merely echo a client's small MSS. Otherwise one client could lower the MSS for all other clients.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
@@ -56,8 +56,8 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 }
 
 /*
- * Records that a target declines SACK. Once that is recorded, our SYNs no longer offer SACK, so a SYN-ACK cannot show
- * whether the target would still decline it. A declined window scale is used as the signal instead, because Linux
+ * Records that a target declines SACK. From then on our SYNs do not offer SACK, so later SYN-ACKs cannot show whether
+ * the target still declines it. This function then checks whether the target declines window scaling, because Linux
  * declines both options while it uses SYN cookies.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,

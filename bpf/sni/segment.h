@@ -17,8 +17,8 @@
 #define MSS_DEFAULT_V4 536 /* RFC 9293 section 3.7.1 */
 #define MSS_DEFAULT_V6 1220
 /*
- * The lowest MSS that is used for a target, equal to Linux's min_adv_mss. It bounds the number of segments in which the
- * buffered bytes are sent.
+ * The lowest MSS that is used for a target. The value equals Linux's min_adv_mss. It limits how many segments are
+ * needed to send the buffered bytes.
  */
 #define MSS_MIN 256
 #define SYN_OPTION_BYTES 12 /* MSS, SACK permitted and window scale */

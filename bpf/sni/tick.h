@@ -12,8 +12,8 @@
 
 #define WAKEUPS_PER_TICK 256 /* keeps the injected segments well below a CPU's backlog limit of 1,000 packets */
 /*
- * A connection is abandoned after this many injected segments, one per second, have had no effect. Its listener or
- * interface has then been removed.
+ * When a connection's timer expires, one empty segment per second is injected. The connection is abandoned if this many
+ * segments have no effect, because its listener or interface must have been removed.
  */
 #define WAKEUP_TRIES 5
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Describes the packets of a benchmark: one frame for one or many flows, optionally alternating with its reply. */
+/*
+ * Describes the packets of a benchmark. One frame serves as the template for one or many flows. Optionally, each frame
+ * is followed by its reply.
+ */
 #ifndef WEIR_BENCH_PLAN_H
 #define WEIR_BENCH_PLAN_H
 

@@ -54,7 +54,7 @@ struct {
 	__type(value, struct walk);
 } walks SEC(".maps");
 
-/* Flows or lookups per run, to amortize the cost of the run itself. */
+/* Each run adds or looks up this many flows, which amortizes the fixed cost of a run. */
 #define LOOKUPS 64
 
 static __always_inline struct walk *walk_find(void)

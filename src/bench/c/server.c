@@ -7,7 +7,10 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-/* Opens a listening socket. The event loop recognizes it by its struct talk, in which is_server is false. */
+/*
+ * Opens a listening socket. Its struct talk has is_server set to false, which tells the event loop that it is a
+ * listener.
+ */
 static void listen_on(const char *port, int poll)
 {
 	struct sockaddr_in address = address_of("0.0.0.0", port);
