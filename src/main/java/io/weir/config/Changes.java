@@ -102,8 +102,8 @@ public final class Changes {
         if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> current) {
             both(old, current).forEach(key -> compare(Paths.key(path, key), old.get(key), current.get(key)));
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // Report an added or removed list of SNI routes route by route, because a single line would be truncated. A
-            // list of source routes is still reported as one change, because API clients rely on its path.
+            // If a whole list of SNI routes is added or removed, report each route, because a single line would be
+            // truncated. A list of source routes remains one change, because API clients rely on its path.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (before instanceof List<?> earlier
                 && after instanceof List<?> later

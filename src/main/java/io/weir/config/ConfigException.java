@@ -34,7 +34,6 @@ public final class ConfigException extends RuntimeException {
         return fileName;
     }
 
-    /** Returns one line of text for each error. */
     public List<String> lines() {
         return errors.stream().map(error -> error.render(fileName)).toList();
     }

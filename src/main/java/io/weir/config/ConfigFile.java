@@ -45,7 +45,7 @@ import java.util.stream.Stream;
 /** A parsed, valid configuration, together with the line number of each value. */
 public final class ConfigFile {
 
-    /** The maximum size of a configuration file. Ten thousand proxies with ten targets each take about half of it. */
+    /** The maximum file size. A file with 10,000 proxies, each with ten targets, is about half as large. */
     public static final int MAX_BYTES = 8 << 20;
 
     private static final String ALLOWED = "a configuration is a map {:proxies [{…}] :settings {…}}";
@@ -69,9 +69,9 @@ public final class ConfigFile {
     }
 
     /**
-     * Parses the copy of its configuration that a running node has saved. The copy includes all default values, so it
-     * may exceed the usual size limits. The files of :allow and :deny lists are not read; only their checksums are
-     * kept.
+     * Parses the copy of the configuration that a running node has saved. The copy includes all default values, so it
+     * may exceed the usual size limits. This method does not read :allow and :deny files; it keeps only their
+     * checksums.
      *
      * @throws ConfigException if the file is unreadable or invalid
      */

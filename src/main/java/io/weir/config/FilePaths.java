@@ -23,7 +23,8 @@ public final class FilePaths {
     private FilePaths() {}
 
     /**
-     * Returns an error for each file path or command that {@code wanted} changes, unless it is reset to its default.
+     * Returns an error for each file path or command that {@code wanted} changes. Resetting a value to its default is
+     * allowed.
      */
     public static Map<String, String> moved(Desired running, Desired wanted) {
         Map<String, Path> present = of(running.settings());

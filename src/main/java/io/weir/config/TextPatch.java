@@ -32,7 +32,8 @@ final class TextPatch {
     }
 
     /**
-     * Edits {@code text} to match {@code after}. {@code before} must be the parsed text, with lists in the same order.
+     * Edits {@code text} to match the tree {@code after}. The tree {@code before} must be the result of parsing {@code
+     * text}, and its lists must be in the same order as in the text.
      */
     static String apply(String text, Map<String, Object> before, Map<String, Object> after) {
         TextPatch patch = new TextPatch(text);

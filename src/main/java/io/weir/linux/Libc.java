@@ -126,7 +126,6 @@ public final class Libc {
         return new Descriptor((int) SOCKET.checkErrno(operation, family, type, protocol));
     }
 
-    /** Returns AF_INET for a 4-byte address, and AF_INET6 for a 16-byte address. */
     public static int family(byte[] address) {
         return address.length == 4 ? AF_INET : AF_INET6;
     }

@@ -48,7 +48,7 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
                 .anyMatch(session -> session.exported().contains(vip.address().toString()));
     }
 
-    /** The problems that prevent routers from sending traffic for the announced VIPs to this node. */
+    /** Returns the problems that keep routers from sending VIP traffic to this node. */
     public List<Outage> outages() {
         Stream<Outage> down = sessions.stream()
                 .filter(session -> !session.established())

@@ -20,7 +20,10 @@ public final class BoundTargets {
         return Set.of();
     }
 
-    /** Reports link-local targets on an interface that Weir does not attach to, or that differ only in their zone. */
+    /**
+     * Reports a link-local target if Weir is not attached to its interface, or if another target differs from it only
+     * in the zone.
+     */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> caught = new HashSet<>(settings.replyInterfaces().orElse(List.of()));
         proxies.forEach(proxy -> caught.addAll(proxy.listen().interfaces()));

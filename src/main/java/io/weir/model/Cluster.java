@@ -156,7 +156,7 @@ public record Cluster(
         }
     }
 
-    /** Whether the bind address is configured or detected. {@link AnnotatedList} stores this with the seeds. */
+    /** Whether the bind address is configured or detected. {@link AnnotatedList} attaches this to the seed list. */
     private enum Binding {
         AS_WRITTEN,
         AUTO

@@ -39,11 +39,11 @@ public sealed interface Contradiction {
     record LinkLocal(int proxy, Endpoint target, Why why) implements Contradiction {
 
         public enum Why {
-            /** The target is not on its clients' interface. This is no longer reported, because it now works. */
+            /** The target and its clients are on different interfaces. This now works, so it is never reported. */
             NEEDS_TC,
             /**
              * The target's interface is not in {@code :reply-interfaces}, so Weir would miss its replies. The kernel
-             * never forwards link-local packets.
+             * would not deliver them either, because it never forwards link-local packets.
              */
             REPLIES_MISSED,
             /** Another link-local target has the same address and port, and differs only in its interface. */

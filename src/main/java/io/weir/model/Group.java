@@ -11,7 +11,7 @@ public record Group(List<Target> targets) {
 
     public static final int MAX_TARGETS = 1024;
 
-    /** The largest group that is checked for weights that look like mistyped percentages. */
+    /** Weights are checked for mistyped percentages only in groups with at most this many targets. */
     public static final int MAX_PERCENT_TARGETS = 8;
 
     public Group {
@@ -48,10 +48,7 @@ public record Group(List<Target> targets) {
         return AnnotatedList.note(targets, Set.of());
     }
 
-    /**
-     * Returns a copy with these targets marked as optional. IP addresses, and names that are not in this group, are
-     * ignored.
-     */
+    /** Returns a copy in which the given targets are {@link #optional()}. Only host names in this group are marked. */
     public Group withOptional(Set<Destination> optional) {
         Set<Destination> own = targets.stream()
                 .map(Target::destination)

@@ -70,7 +70,7 @@ public record HealthCheck(
         expectedCodes = AnnotatedList.copyOf(expectedCodes);
     }
 
-    /** Returns what the check sends and expects. {@link AnnotatedList} stores this with the expected codes. */
+    /** Returns what the check sends and expects. */
     public CheckOptions options() {
         return AnnotatedList.note(expectedCodes, CheckOptions.NONE);
     }
@@ -91,7 +91,10 @@ public record HealthCheck(
         return copy(AnnotatedList.of(expectedCodes, sendsHeader, Optional.empty()));
     }
 
-    /** Returns a copy with new expected HTTP statuses. The options are kept, unless {@code codes} carries options. */
+    /**
+     * Returns a copy with new expected HTTP statuses. The copy keeps this check's {@link #options()}, unless {@code
+     * codes} is an {@link AnnotatedList} that brings its own.
+     */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));
     }

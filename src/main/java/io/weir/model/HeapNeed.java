@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Estimates the heap that a node needs to run a configuration, reload a completely different one of the same size, and
- * serve admin requests at the same time. The constants are bytes, measured and rounded up.
+ * Estimates how much heap a node needs. The node must be able to run a configuration, reload a completely different one
+ * of the same size, and serve admin requests, all at once. The constants are measured sizes in bytes, rounded up.
  */
 public final class HeapNeed {
 

@@ -43,7 +43,7 @@ public record Listen(
         this(interfaces, List.of(PortRange.of(port)), address, protocols);
     }
 
-    /** Fields that were added after this record's release. {@link AnnotatedList} stores them with the interfaces. */
+    /** Fields added after this record was released. {@link AnnotatedList} attaches them to the interface list. */
     private record Hidden(List<IpAddress> furtherAddresses, boolean isLocal) {
         static final Hidden NONE = new Hidden(List.of(), false);
     }

@@ -20,7 +20,8 @@ public final class LogPause {
     }
 
     /**
-     * Calls {@code writer} unless the rate limit is exceeded. It gets a suffix with the count of suppressed messages.
+     * Calls {@code writer} unless the rate limit is exceeded. The writer receives a suffix for its message, which
+     * states how many messages were suppressed.
      */
     public synchronized void write(Consumer<String> writer) {
         long now = nanos.getAsLong();

@@ -47,9 +47,7 @@ public record Outage(Kind kind, String subject, String text, boolean unready) {
             return stopsTraffic;
         }
 
-        /**
-         * Returns how long a problem must last before it is reported, to hide brief problems at startup or failover.
-         */
+        /** Returns the delay before a problem is reported. The delay hides brief problems at startup or failover. */
         public Duration patience() {
             return Duration.ofSeconds(delaySeconds);
         }

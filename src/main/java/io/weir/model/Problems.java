@@ -5,7 +5,6 @@ import java.util.List;
 /** Chooses the configuration error to show when only one line can be printed. */
 public final class Problems {
 
-    /** The start of the error message for an unknown key. */
     public static final String UNKNOWN_KEY = "unknown key :";
 
     private Problems() {}

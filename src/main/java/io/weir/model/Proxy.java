@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A listener with its targets. Further settings are {@linkplain ProxyOption options}. They are not a component (see
- * {@link AnnotatedList}), so copy a proxy with its {@code with} methods.
+ * A listener with its targets. A proxy also has {@linkplain ProxyOption options}, which are not record components (see
+ * {@link AnnotatedList}). To preserve the options, copy a proxy only through its {@code with} methods.
  *
  * @param name a unique name, 1 to 64 of {@code [A-Za-z0-9._-]}
  * @param listen which connections the proxy accepts

@@ -35,7 +35,7 @@ public final class ProxyOption<T> {
     /** How packets reach the targets. */
     public static final ProxyOption<Mode> MODE = new ProxyOption<>("mode", Mode.NAT);
 
-    /** In {@link Mode#NAT}, whether to apply source NAT to clients that a target's replies would reach directly. */
+    /** In {@link Mode#NAT}, whether to apply source NAT if a target's replies would otherwise bypass Weir. */
     public static final ProxyOption<Boolean> HAIRPIN = new ProxyOption<>("hairpin", false);
 
     /** The source NAT addresses. Default: {@link Settings#sourceAddresses}. With an empty list, Weir chooses them. */
@@ -89,7 +89,8 @@ public final class ProxyOption<T> {
     public static final ProxyOption<OnUnhealthy> ON_UNHEALTHY = new ProxyOption<>("onUnhealthy", OnUnhealthy.KEEP);
 
     /**
-     * Remembers each client's target in a table, also for source routes. Overrides {@link Proxy#sessionPersistence}.
+     * Stores each client's target in a table. This applies to source routes as well as to the default targets, and
+     * overrides {@link Proxy#sessionPersistence}.
      */
     public static final ProxyOption<Optional<StoredPersistence>> STORED_PERSISTENCE =
             new ProxyOption<>("storedPersistence", Optional.empty());

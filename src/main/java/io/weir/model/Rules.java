@@ -68,7 +68,7 @@ public final class Rules {
             Proxy proxy = proxies.get(i);
             rules.name(i, proxy.name());
             if (!listenAsBefore) {
-                // A listener without :interfaces may be attached to any interface, so check it on all that are named.
+                // A listener without :interfaces may use any interface, so check every listener's interfaces.
                 rules.listeners(
                         i,
                         proxy.listen(),

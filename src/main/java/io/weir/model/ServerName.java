@@ -47,7 +47,7 @@ final class ServerName {
     }
 
     private String name() {
-        // Refuse huge input before encoding. Even with decomposed letters, a valid name is under 4 times the limit.
+        // Refuse huge input before encoding it. The factor 4 leaves room for decomposed Unicode letters.
         refuseIf(typed.length() > 4 * MAX_LENGTH, "is too long; write at most " + MAX_LENGTH + " characters");
         String mapped = (isAscii(typed) ? typed.toLowerCase(Locale.ROOT) : Idna.mapped(typed)).strip();
         String name = mapped.endsWith(".") ? mapped.substring(0, mapped.length() - 1) : mapped;

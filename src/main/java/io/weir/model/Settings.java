@@ -226,7 +226,7 @@ public record Settings(
         return with(other, hidden());
     }
 
-    /** Fields that were added after this record's release. {@link AnnotatedList} stores them with the cluster seeds. */
+    /** Fields added after this record was released. {@link AnnotatedList} attaches them to the cluster's seed list. */
     private record Hidden(
             List<IpAddress> sourceAddresses, Bgp bgp, Map<String, List<String>> commands, boolean revisions) {
         static final Hidden NONE = new Hidden(List.of(), Bgp.DEFAULT, Map.of(), false);

@@ -30,9 +30,7 @@ public final class EdnReader {
     /** The line of the first string that spans lines; 0 if there is none. */
     private int openString;
 
-    /**
-     * The name of the key just read, if its value is a secret. Errors are logged, so they must not quote that value.
-     */
+    /** The key that was just read, if its value is a secret. Errors are logged, so they must not quote the value. */
     private Optional<String> secret = Optional.empty();
 
     private final Scanner scanner = Scanners.newScanner();

@@ -73,7 +73,7 @@ final class EdnText implements Parseable {
         return text.substring(tokenStart, end);
     }
 
-    /** Whether the current word has a quote directly before and after it, a sign that an earlier quote is missing. */
+    /** Whether quotes directly enclose the current word. This suggests that an earlier quote is missing. */
     boolean isBetweenStrings() {
         int end = tokenStart + word().length();
         return tokenStart > 0 && text.charAt(tokenStart - 1) == '"' && end < text.length() && text.charAt(end) == '"';

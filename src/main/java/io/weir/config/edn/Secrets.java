@@ -6,7 +6,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Identifies secret settings. They are kept out of errors, logs and API responses, which more people can read. */
+/**
+ * Identifies secret settings, so that their values stay out of errors, logs and API responses. More people can read
+ * that output than can read the configuration file.
+ */
 public final class Secrets {
 
     /** The settings whose values are secret. */

@@ -48,7 +48,7 @@ public final class SyntaxHints {
 
     private SyntaxHints() {}
 
-    /** Returns advice if an invalid word (the text between two blanks or brackets) is a known mistake. */
+    /** Returns advice if an invalid word matches a known mistake. Words are delimited by blanks or brackets. */
     static Optional<String> explain(String word) {
         return character(word)
                 .or(() -> number(word))
@@ -58,7 +58,6 @@ public final class SyntaxHints {
                         .map(Excerpt::message));
     }
 
-    /** Returns advice if the word is a number with a leading zero. */
     static Optional<String> leadingZero(String word) {
         Matcher zero = LEADING_ZERO.matcher(word);
         return zero.matches()

@@ -7,7 +7,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A sample connection that stands for all connections that the imported rules cannot tell apart.
+ * A sample connection for evaluating the imported rules. It represents all connections that look identical to the
+ * rules.
  *
  * @param clients the client addresses: this prefix, minus any longer prefix that appears in a rule
  * @param name the TLS server name, or {@code *.domain} for all subdomains that appear in no rule

@@ -89,7 +89,6 @@ final class Forms {
         return name;
     }
 
-    /** Quotes a word for the shell if necessary. */
     static String quoted(String word) {
         return Patterns.matches(word, "[\\w./:=@%+,-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }

@@ -135,7 +135,7 @@ final class HaproxyFile {
                         () -> remarks.meaningless(section));
     }
 
-    /** Whether a directive serves anything other than HAProxy's built-in pages, such as statistics. */
+    /** Whether a directive serves real traffic. HAProxy's built-in pages, such as statistics, do not count. */
     private static boolean servesClients(Directive line, Set<String> ownPaths) {
         int action = line.keyword().equals("http-request") ? 1 : 0;
         return switch (line.wordOr(action, "")) {

@@ -194,7 +194,7 @@ final class HaproxyPool {
         }
     }
 
-    /** Completes the pool after its last directive is read, because most directives also apply to earlier servers. */
+    /** Completes the pool. Call this last, because most directives also affect the servers listed above them. */
     void finish(Map<String, Long> timeouts, boolean isHttp) {
         pool.options.put("mode", ":full-nat");
         servers.forEach((server, options) ->
@@ -233,7 +233,7 @@ final class HaproxyPool {
         }
     }
 
-    /** Converts a per-server HAProxy option to a per-proxy key, using the first server's value unless it is empty. */
+    /** Converts a per-server HAProxy option to a per-proxy key. All servers must match the first server's value. */
     private void ofAll(String key, Function<Map<String, String>, String> value) {
         String first = servers.values().stream().findFirst().map(value).orElse("");
         servers.forEach((server, options) -> {

@@ -18,7 +18,7 @@ final class HaproxyRules {
     private final RuleList<Directive> backends = new RuleList<>();
     private final RuleList<String> servers = new RuleList<>();
 
-    /** The accept rules that Weir cannot evaluate, by HAProxy phase. They are harmless unless a reject rule follows. */
+    /** Unsupported accept rules, keyed by HAProxy phase. Such a rule is harmless unless a reject rule follows. */
     private final Map<String, Map<Directive, String>> undecided = new LinkedHashMap<>();
 
     private final Remarks remarks;
@@ -127,7 +127,7 @@ final class HaproxyRules {
         }
     }
 
-    /** Marks the unsupported accept rules as harmless if no reject rule followed them. Call it after the last rule. */
+    /** Marks each unsupported accept rule as harmless if no reject rule follows it. Call this after the last rule. */
     void finish() {
         undecided.values().forEach(accepts -> accepts.keySet().forEach(remarks::meaningless));
     }

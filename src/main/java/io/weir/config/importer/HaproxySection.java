@@ -130,9 +130,7 @@ final class HaproxySection {
         ofClients.put("mode", line);
     }
 
-    /**
-     * Reports an unsupported HTTP directive. In "mode tcp" such a directive is harmless, because HAProxy ignores it.
-     */
+    /** Reports an unsupported HTTP directive. In "mode tcp" it is harmless, because HAProxy ignores it. */
     private void ofHttp(Directive line) {
         if (isHttp && line.keyword().equals("monitor-uri")) {
             remarks.breaks(line, "the servers would get this request; " + Remarks.USE_READY);

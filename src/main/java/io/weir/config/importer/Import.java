@@ -19,15 +19,15 @@ public final class Import {
     public enum Effect {
         /** The original program answered some clients itself, with a status page or an error page. */
         OWN_PAGE,
-        /** A server that runs on the balancer's host now sees the client's address instead of a local address. */
+        /** If a server runs on the balancer's host, it now sees the client's address instead of a local one. */
         CLIENT_ADDRESS,
-        /** Weir and the original program differ in whether they serve IPv4 clients, or in which servers do so. */
+        /** IPv4 clients may be accepted, refused or routed differently than by the original program. */
         IPV4_CLIENTS,
-        /** Weir and the original program differ in whether they serve IPv6 clients, or in which servers do so. */
+        /** IPv6 clients may be accepted, refused or routed differently than by the original program. */
         IPV6_CLIENTS,
         /** Weir does not serve clients that run on the balancer's own host. */
         LOCAL_CLIENTS,
-        /** Some longer server names that matched the original pattern do not match Weir's route. */
+        /** Weir's route matches fewer TLS server names than the original pattern: some longer names are missed. */
         LONGER_NAMES,
         /** Weir and the original program treat clients differently while a server is down. */
         SERVER_DOWN,
@@ -84,7 +84,7 @@ public final class Import {
         this.keepalived = keepalived;
     }
 
-    /** Imports a file. {@code named} is the program that the file is for; if empty, the program is detected. */
+    /** Imports a file. {@code named} specifies the file's format; if it is empty, the format is detected. */
     public static Import of(Path file, Optional<Dialect> named, Host host) throws UnreadableException {
         Draft draft = new Draft();
         try {
@@ -139,7 +139,7 @@ public final class Import {
         return text.text(settings);
     }
 
-    /** Returns the keepalived file with Weir's lines instead of its virtual servers; empty without a VRRP instance. */
+    /** Returns keepalived's file, adapted to run with Weir. Returns empty if the file has no VRRP instance. */
     public Optional<String> keepalived() {
         return keepalived.map(VrrpFile::text);
     }

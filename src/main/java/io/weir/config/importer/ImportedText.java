@@ -76,7 +76,7 @@ final class ImportedText {
         List<Remarks.Remark> general = new ArrayList<>();
         Map<Draft.Service, List<Remarks.Remark>> remarks = new IdentityHashMap<>();
         for (List<Remarks.Remark> same : Remarks.grouped(draft.remarks.all())) {
-            // A warning about several proxies appears once at the top. An error is repeated above each proxy to fix.
+            // A warning about several proxies appears once, at the top. An error appears above each affected proxy.
             boolean isGeneral = same.getFirst().severity() == Remarks.Severity.DIFFERS
                     && same.stream().anyMatch(remark -> !isInSameProxy(remark, same.getFirst()));
             for (Remarks.Remark remark : same) {

@@ -63,9 +63,7 @@ final class InputFiles {
         return text.lines().toList();
     }
 
-    /**
-     * Enforces the line and word limits. This runs before the text is split, because splitting takes much more memory.
-     */
+    /** Enforces the line and word limits. Call this before splitting the text, which takes much more memory. */
     private void countLinesAndWords(Path file, String text) {
         char before = ' ';
         for (int i = 0; i < text.length(); i++) {

@@ -127,7 +127,8 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        // Comment out the include line. Outside an import, keep it if it has extra words, which were not followed.
+        // Comment out the include line, because the included lines follow. If macros are not expanded and the line has
+        // extra words, keep the line, because those words were not processed.
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }

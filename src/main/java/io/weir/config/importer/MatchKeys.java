@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The client prefixes and server names that appear in the imported rules. The rules cannot distinguish any other
- * clients or names, so {@link Routing} tests one sample in place of all of them.
+ * The client prefixes and server names that appear in the imported rules. The rules treat all other clients and names
+ * alike, so {@link Routing} evaluates just one sample for them.
  */
 final class MatchKeys {
 

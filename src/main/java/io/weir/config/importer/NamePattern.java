@@ -33,7 +33,7 @@ record NamePattern(String domain, boolean itself, boolean below) {
         return new NamePattern(normalised(Patterns.without(end, "^\\.")), !end.startsWith("."), true);
     }
 
-    /** Converts a regular expression for a literal name or suffix. Throws {@link Unsupported} for any other. */
+    /** Converts a regex that matches a literal name or suffix. Any other regex throws {@link Unsupported}. */
     static NamePattern regex(String expression, Consumer<String> difference) {
         Matcher parts = PLAIN_REGEX.matcher(expression);
         if (!parts.matches()) {
@@ -54,7 +54,7 @@ record NamePattern(String domain, boolean itself, boolean below) {
                 return SniRoute.normalised(name);
             }
         } catch (IllegalArgumentException none) {
-            // An invalid name gets the same error as a wildcard, below.
+            // Fall through to the exception below, which covers both invalid names and wildcards.
         }
         throw new Unsupported("'" + name
                 + "' is no name that a client sends; write whole names, or the end of names in the program's way");

@@ -43,7 +43,10 @@ final class NginxVariables {
         assigned.put(set.word(1).replace("$", ""), set);
     }
 
-    /** Compiles a string with variables. Unless {@code withHello} (ssl_preread) is set, the server name is empty. */
+    /**
+     * Compiles a string that contains nginx variables. The TLS server name is available only if {@code withHello} is
+     * true, that is, if ssl_preread is on.
+     */
     Function<Connection, String> template(Directive origin, String text, boolean withHello) {
         readsHello = withHello;
         return template(origin, text);

@@ -33,7 +33,7 @@ final class ProxyText {
             "proxy-protocol",
             "algorithm",
             "session-persistence");
-    /** The keys that change the traffic that servers receive. All pools of a proxy must agree on their values. */
+    /** These keys change what the servers receive, so all server pools of a proxy must use the same values. */
     private static final Set<String> VITAL = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
 
     private static final List<String> TIMING =
@@ -128,8 +128,8 @@ final class ProxyText {
     }
 
     /**
-     * Whether the proxy needs :local-clients. HAProxy, nginx and IPVS in NAT mode all serve clients on the same host.
-     * Weir does so without that key only for a listener on the loopback interface.
+     * Whether the proxy needs :local-clients. HAProxy, nginx and IPVS (in NAT mode) serve clients that run on the
+     * balancer's own host. Weir needs :local-clients for this, unless the listener is on the loopback interface.
      */
     private boolean servesLocalClients(String mode) {
         ImportedListener first = service.listeners().getFirst();
@@ -270,7 +270,7 @@ final class ProxyText {
         return pool.options.containsKey("session-persistence");
     }
 
-    /** Writes a prefix list. A list that equals an input file is written as a reference, so edits to the file apply. */
+    /** Writes a prefix list. If an input file has the same prefixes, the output names the file, so its edits apply. */
     private void clients(String key, List<Cidr> prefixes, Map<String, String> keys) {
         if (prefixes.isEmpty()) {
             return;

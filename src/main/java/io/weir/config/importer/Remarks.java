@@ -133,7 +133,6 @@ final class Remarks {
         return remarks.stream().anyMatch(remark -> remark.severity() == Severity.BREAKS);
     }
 
-    /** Splits a blank-separated list of keywords. */
     static Set<String> keywords(String text) {
         return Set.copyOf(List.of(text.strip().split("\\s+")));
     }

@@ -108,7 +108,7 @@ record Routing(
                 }
             }
             Map<String, Optional<Pool>> byName = byName();
-            // An :allow list denies all unlisted clients. Use it only if an allowed prefix is nested in a denied
+            // An :allow list denies all unlisted clients, so use one only if a denied prefix contains an allowed
             // prefix.
             boolean hasAllow = served.stream()
                     .anyMatch(prefix -> parent(prefix, clients)

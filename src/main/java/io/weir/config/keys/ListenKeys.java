@@ -84,7 +84,8 @@ public final class ListenKeys {
         if ((keys.has("address") || keys.has("addresses")) && addresses.isEmpty()
                 || keys.has("interfaces") && interfaces.isEmpty()
                 || keys.has("protocols") && protocols.isEmpty()) {
-            // Drop the listener. Without the invalid key it would match more traffic, and cause false conflict errors.
+            // A key is invalid, so drop the listener. Ignoring just that key would widen the listener and cause false
+            // conflict errors.
             return Optional.empty();
         }
         Set<Protocol> taken = Set.copyOf(protocols.orElse(List.of(Protocol.values())));

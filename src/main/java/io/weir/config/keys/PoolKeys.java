@@ -27,7 +27,10 @@ public final class PoolKeys {
                     keys.key("group", "proxies with the same name send a client to the same host")
                             .maybe(CommonKinds.NAME, "the proxy's name", StoredPersistence::group))));
 
-    /** The parsed {@code :session-persistence}: true selects targets by hash, and a map stores them in a table. */
+    /**
+     * The value of {@code :session-persistence}. If it is {@code true}, a hash selects each client's target. If it is a
+     * map, a table stores each client's target.
+     */
     record Persistence(boolean isComputed, Optional<StoredPersistence> stored) {
         static final Persistence NONE = new Persistence(false, Optional.empty());
 

@@ -74,7 +74,7 @@ public final class IneffectiveSettings {
         return found.findings.errors();
     }
 
-    /** Returns a note for each proxy with SNI routes that accepts UDP (the default), as HTTP/3 bypasses the routes. */
+    /** Returns a note if a proxy has SNI routes and accepts UDP (the default), because HTTP/3 bypasses them. */
     public static Stream<String> quicNotes(Desired desired) {
         return desired.proxies().stream()
                 .filter(proxy -> !proxy.sniRoutes().isEmpty()
@@ -85,7 +85,7 @@ public final class IneffectiveSettings {
                                 + " :protocols [:tcp] under :listen");
     }
 
-    /** Returns a note for weights that sum to nearly 100, which are probably percentages with a typo. */
+    /** Returns a note if a group's weights sum to nearly 100. They are probably percentages with a typo. */
     public static Stream<String> weightNotes(Desired desired) {
         return desired.proxies().stream()
                 .flatMap(

@@ -10,7 +10,7 @@ import java.util.function.Function;
  *
  * @param value the getter for the key's value; if it returns empty, the key is omitted from the output
  * @param fallback the default value; empty if there is none
- * @param otherwise the manual's text for what a missing key means, if there is no default value
+ * @param otherwise for a key without a default value, the manual's explanation of what omitting the key means
  * @param meaning the key's description in the manual
  */
 public record Key<R, T>(

@@ -108,9 +108,7 @@ public final class Keys<R> {
             return section.optional(name, kind, fallback);
         }
 
-        /**
-         * Reads an optional key; nil counts as missing. {@code otherwise} tells the manual what a missing key means.
-         */
+        /** Reads an optional key; nil counts as missing. {@code otherwise} documents what a missing key means. */
         public <T> Optional<T> maybe(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(kind, Optional.empty(), otherwise, value);
             return section.maybe(name, kind);

@@ -78,9 +78,7 @@ public final class Section {
         return written(key).flatMap(reader::read);
     }
 
-    /**
-     * Reads a key with a default. If the value is invalid, reports it and returns the default, so parsing continues.
-     */
+    /** Reads a key with a default. An invalid value is reported and replaced by the default, so parsing continues. */
     public <T> T optional(String key, Reader<T> reader, T fallback) {
         return maybe(key, reader).orElse(fallback);
     }

@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Generates the commands that set up a Linux server for direct server return. They add the VIP as a local address that
- * gets no ARP replies and, if needed, a tunnel endpoint.
+ * Generates the commands that set up a Linux server for direct server return. The commands add the VIP as a local
+ * address, suppress ARP replies for it, and create a tunnel endpoint if needed.
  *
  * @param tunnels the address families of the tunnels' outer headers
  */

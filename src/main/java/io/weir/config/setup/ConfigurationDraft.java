@@ -93,9 +93,7 @@ final class ConfigurationDraft {
         return named.isEmpty() ? usual : named;
     }
 
-    /**
-     * Returns :source-addresses for a BGP setup. It is a node setting, not a proxy key, as it differs between nodes.
-     */
+    /** Returns :source-addresses for a BGP setup. The value differs between nodes, so it is a node setting. */
     static String ownSources(SetupRequest request, InterfacePlacement place) {
         return sourcesKey(
                 "\n  ",

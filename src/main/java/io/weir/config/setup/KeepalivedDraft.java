@@ -66,8 +66,8 @@ final class KeepalivedDraft {
         String command = Stream.concat(vips.keySet().stream(), gateways.keySet().stream())
                 .map(IpAddress::toString)
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
-        // Normally the sync group tracks the weir_ready script. Without gateways there is only one VRRP instance, and
-        // keepalived refuses such a sync group, so the instance tracks the script.
+        // Normally the sync group tracks the weir_ready script. Without gateways there is only one VRRP instance.
+        // keepalived refuses a sync group with a single instance, so the instance tracks the script itself.
         String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
         String plain = instance("clients", clients, priority, vips, unicast);
         String first = (isShared ? FOLLOWER.formatted(command) : "") + plain.substring(0, plain.lastIndexOf('}'))

@@ -127,7 +127,7 @@ final class RequestConflicts {
         request.targets().forEach(target -> requireVip(target, request));
     }
 
-    /** Validates a unicast VRRP request. An advert must list at least one address of the family that it is sent in. */
+    /** Validates a unicast VRRP request. VRRP requires at least one VIP in the same address family as the peer. */
     private static void refuseUnicast(SetupRequest request) {
         IpAddress peer = request.peer()
                 .orElseThrow(() -> new SetupException(

@@ -26,7 +26,7 @@ final class TunnelRules {
 
     private TunnelRules() {}
 
-    /** Returns the nft commands. They must contain no single quote, $ or backslash, as a systemd unit quotes them. */
+    /** Returns the nft commands. A systemd unit quotes them, so they must contain no single quote, $ or backslash. */
     static List<String> commands(BackendDraft draft) {
         String own = "from_" + draft.proxy();
         List<String> commands = new ArrayList<>(List.of(

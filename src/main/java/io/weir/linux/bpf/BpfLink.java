@@ -53,8 +53,8 @@ public final class BpfLink implements AutoCloseable {
     }
 
     /**
-     * Attaches a program to TCX. It is placed first, because an earlier program could consume packets before it sees
-     * them. Kernels before 6.6 fail with EINVAL; use {@link TcFilter} there.
+     * Attaches a program to TCX, ahead of all existing programs, because they could consume its packets. Kernels before
+     * 6.6 fail with EINVAL; use {@link TcFilter} there.
      */
     public static BpfLink tcx(BpfProgram program, int interfaceIndex, TcDirection direction) {
         return create(
@@ -69,7 +69,6 @@ public final class BpfLink implements AutoCloseable {
         return direction == TcDirection.INGRESS ? TCX_INGRESS : TCX_EGRESS;
     }
 
-    /** Attaches to a raw tracepoint of the kernel. */
     public static BpfLink rawTracepoint(BpfProgram program, String tracepoint) {
         try (Arena arena = Arena.ofConfined()) {
             return new BpfLink(RAW_TRACEPOINT.check(

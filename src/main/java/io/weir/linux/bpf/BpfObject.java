@@ -26,7 +26,7 @@ public final class BpfObject implements AutoCloseable {
     private static final int LOG_SIZE = 64;
     private static final int LOG_LEVEL = 72;
 
-    /** The verifier log buffer size, which is the maximum up to kernel 5.1. Before 6.4, a longer log loses its end. */
+    /** The size of the verifier log buffer: the most that kernel 5.1 allows. Before 6.4, a longer log loses its end. */
     private static final int LOG_BYTES = (1 << 24) - 1;
 
     private static final NativeFunction OPEN =

@@ -31,7 +31,6 @@ public final class BpfProgram implements AutoCloseable {
         this.descriptor = new Descriptor(descriptor);
     }
 
-    /** Opens a program by its id in the kernel. */
     public static BpfProgram ofId(int id) {
         return new BpfProgram(BY_ID.check("opening program " + id, id));
     }

@@ -118,7 +118,6 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
         }
     }
 
-    /** Removes the filter, if it exists. */
     public void detach() {
         if (query().isPresent()) {
             try (Arena arena = Arena.ofConfined()) {

@@ -11,7 +11,7 @@ import java.util.Optional;
  * must be safe are checked by {@link SafePath} instead.
  *
  * @param isReadable whether other users can read the file
- * @param changeable the file if other users can write to it, or a parent directory in which they can replace it
+ * @param changeable the path that lets other users change the file: the file itself, or a writable parent directory
  */
 public record FileAccess(boolean isReadable, Optional<Path> changeable) {
 
@@ -38,7 +38,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
         }
     }
 
-    /** Returns the topmost directory in which other users can replace the file or one of its parent directories. */
+    /** Returns the topmost parent directory whose entries other users can replace. */
     private static Optional<Path> replaceable(List<Entry> folders) {
         return folders.stream()
                 .takeWhile(Entry::othersEnter)

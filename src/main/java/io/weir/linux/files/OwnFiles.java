@@ -31,7 +31,6 @@ public final class OwnFiles {
     /** The directory of runtime files, which a reboot clears. */
     public static final Path RUN = Path.of("/run/weir");
 
-    /** The permissions for files that all users may read. */
     public static final String FOR_ALL = "rw-r--r--";
 
     /** The permissions for files that contain client addresses. Operators grant read access through the group. */
@@ -94,7 +93,7 @@ public final class OwnFiles {
         return SafePath.resolve(directory);
     }
 
-    /** Sets the permissions of a file in /run/weir despite a strict umask, because other users' scripts read there. */
+    /** Overrides a strict umask for a file in /run/weir, because other users' scripts must read these files. */
     private static void openToReaders(Path made, Set<PosixFilePermission> permissions) throws IOException {
         if (made.startsWith(RUN)) {
             Files.setPosixFilePermissions(made, permissions);
@@ -182,7 +181,6 @@ public final class OwnFiles {
         }
     }
 
-    /** Writes a temporary file. */
     private static void fill(Path file, String text, Set<PosixFilePermission> permissions) throws IOException {
         Files.deleteIfExists(file); // a killed process may have left the file behind
         try (FileChannel channel = FileChannel.open(
@@ -275,7 +273,7 @@ public final class OwnFiles {
         narrow(Entry.of(existing(path)).filter(entry -> entry.isDirectory() && !entry.isSticky()));
     }
 
-    /** Recursively removes untrusted users' write permission from a directory and this user's files in it. */
+    /** Recursively revokes write access for untrusted users. Only entries that this user owns are changed. */
     public static void closeAll(Path directory) throws IOException {
         close(directory);
         if (Entry.of(existing(directory)).filter(OwnFiles::isOwn).isEmpty()) {

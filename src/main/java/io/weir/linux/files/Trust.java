@@ -62,8 +62,8 @@ record Trust(int self, Set<Integer> users, Set<Integer> groups) {
     }
 
     /**
-     * Whether this is the user that the Weir service runs as, identified as the owner of /run/weir. Only root can set
-     * that owner. Commands that root runs trust this user, and must not create files that the user cannot access.
+     * Whether the Weir service runs as this user. The service's user is the owner of /run/weir, which only root can
+     * set. When root runs a command, the command trusts that user, and must create only files that the user can access.
      */
     static boolean isServiceUser(int user) throws IOException {
         return Entry.of(OwnFiles.RUN)

@@ -18,7 +18,7 @@ final class NeighbourChanges {
 
     private record Key(int interfaceIndex, ByteBuffer destination) {}
 
-    /** Whether a netlink datagram contains any event other than a neighbour whose MAC address is unchanged. */
+    /** Whether a netlink datagram has a relevant event. A neighbour event counts only if the MAC address changed. */
     boolean isRelevant(byte[] datagram) {
         List<NetlinkMessage> messages = NetlinkMessage.all(datagram);
         boolean isRelevant = messages.isEmpty(); // a truncated datagram could contain any event

@@ -34,7 +34,6 @@ public record NetlinkMessage(int type, ByteBuffer body) {
     /** The mask for an attribute's type. The two upper bits are flags for nesting and byte order. */
     private static final int TYPE_MASK = 0x3fff;
 
-    /** Splits a netlink datagram into its messages. */
     static List<NetlinkMessage> all(byte[] datagram) {
         List<NetlinkMessage> messages = new ArrayList<>();
         ByteBuffer buffer = ByteBuffer.wrap(datagram).order(ByteOrder.nativeOrder());
@@ -142,7 +141,6 @@ public record NetlinkMessage(int type, ByteBuffer body) {
             return end == 0 ? Optional.empty() : Optional.of(new String(bytes, 0, end, StandardCharsets.UTF_8));
         }
 
-        /** Returns the attributes that are nested in the attribute of this type. */
         Attributes nested(int type) {
             ByteBuffer value = values.get(type);
             return value == null ? new Attributes(Map.of()) : of(value, 0);

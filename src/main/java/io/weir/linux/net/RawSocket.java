@@ -5,9 +5,7 @@ import io.weir.linux.Libc;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/**
- * Sends complete IP packets, using the routes of the calling thread's network namespace (raw(7)). Needs CAP_NET_RAW.
- */
+/** Sends complete IP packets (raw(7)) from the calling thread's network namespace. Needs CAP_NET_RAW. */
 public final class RawSocket implements AutoCloseable {
 
     private static final int IPPROTO_RAW = 255;

@@ -5,9 +5,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
 
-/**
- * Looks up routes in the kernel, with all policy rules, in the network namespace of the calling thread (RTM_GETROUTE).
- */
+/** Looks up kernel routes (RTM_GETROUTE) in the calling thread's network namespace. Policy rules are applied. */
 public final class RoutingTable implements AutoCloseable {
 
     private static final short RTM_NEWROUTE = 24;
