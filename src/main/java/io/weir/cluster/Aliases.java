@@ -41,7 +41,10 @@ final class Aliases {
         }
     }
 
-    /** Returns the advertised address of the member that a dialed address leads to, or else the dialed address. */
+    /**
+     * If the dialed address is an alias of a member, returns that member's advertised address. Otherwise returns the
+     * dialed address.
+     */
     PeerAddress resolve(PeerAddress called, long now) {
         Optional<Alias> alias;
         synchronized (this) {

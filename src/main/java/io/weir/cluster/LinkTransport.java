@@ -152,11 +152,7 @@ final class LinkTransport implements Transport {
         return arrived.asFlux().onBackpressureBuffer(QUEUE_CAPACITY, BufferOverflowStrategy.DROP_LATEST);
     }
 
-    /**
-     * Handles a message from a peer.
-     *
-     * @throws IllegalArgumentException if the message is malformed
-     */
+    /** @throws IllegalArgumentException if the peer's message is malformed */
     void receive(byte[] bytes) {
         Message message = codec.message(bytes);
         Optional.ofNullable(message.correlationId())

@@ -303,7 +303,7 @@ public final class Membership implements AutoCloseable {
         flows.close();
     }
 
-    /** Returns the address of an older node with the same name, which keeps this node out until it restarts. */
+    /** Returns the address of an older node with the same name. If there is one, this node must restart to join. */
     public Optional<PeerAddress> olderNamesake() {
         return clash.older();
     }
@@ -337,7 +337,7 @@ public final class Membership implements AutoCloseable {
             }
         }
 
-        /** Accepts data only from the process that currently owns a node name, because data is stored by that name. */
+        /** If two processes use one node name, only the name's owner may send data, because data is stored by name. */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {
             return kind == LinkKind.CONTROL || !peers.isTaken(peer.node(), peer.boot(), peer.address());

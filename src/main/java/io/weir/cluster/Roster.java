@@ -83,7 +83,7 @@ final class Roster {
 
     List<MembershipEvent> added(NodeId node, UUID boot, PeerAddress address, long now) {
         if (node.equals(self)) {
-            return List.of(); // a duplicate of this node's name is handled in the handshake
+            return List.of(); // the handshake detects another node that uses this node's name
         }
         Instance next = new Instance(node, boot, address, now);
         Instance holder = holders.get(node);

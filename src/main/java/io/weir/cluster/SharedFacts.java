@@ -227,7 +227,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** Sets the test for whether a peer has replicated flows here that no live node has taken over yet. */
+    /** Sets the predicate that says whether some of a peer's replicated flows still wait to be taken over. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }

@@ -36,11 +36,7 @@ public sealed interface Notice {
      */
     record VipNotice(String instance, VipRole role, String why) implements Notice {}
 
-    /**
-     * A membership change of another node.
-     *
-     * @param detail a human-readable explanation; may be empty
-     */
+    /** A membership change of another node. {@code detail} is an explanation for operators, and may be empty. */
     record MemberNotice(NodeId node, MemberChange change, String detail) implements Notice {}
 
     enum MemberChange {

@@ -70,7 +70,7 @@ public final class RefusedException extends RuntimeException {
                 Optional.empty());
     }
 
-    /** Creates the exception for a target that is not configured in the given proxy or, if empty, in any proxy. */
+    /** Creates the exception for an unknown target. {@code proxy} is empty if all proxies were searched. */
     public static RefusedException unknownTarget(Optional<String> proxy, Endpoint target) {
         String message =
                 proxy.map(name -> "proxy '" + name + "' has no target ").orElse("no proxy has the target ") + target;

@@ -16,12 +16,12 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The hash buckets that contain a flow which both this node and the peer forward. The retry interval is slightly
-     * longer than the two idle seconds after which one of the nodes gives up such a flow.
+     * The hash buckets with duplicate flows, which both this node and the peer forward. A node gives up its duplicate
+     * after two idle seconds, so the retry interval is slightly longer than that.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
-    /** This node's own hash buckets for the flows that both nodes forward. Each node hashes flows differently. */
+    /** This node's hash buckets for duplicate flows. They differ from the peer's, as each node has its own hash. */
     private BitSet contestedHere = new BitSet();
 
     /**

@@ -58,7 +58,7 @@ final class ChangesWriter {
     /** The fields that all flows of a listener share. */
     record Listener(Protocol protocol, Flow.Peer vip, String proxy) {
 
-        // Written out for speed: this runs for every flow, and generated record methods are slow without the C2 JIT.
+        // Implemented by hand: this runs for every flow, and generated record methods are slow without the C2 JIT.
         @Override
         public boolean equals(Object other) {
             return other instanceof Listener that

@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Stands in for flow replication on a node that has it disabled. This class sends each peer a SILENCE frame, which
- * makes the peer drop any flows that it still stores for this node. Peers keep sending one frame per second, and each
- * gets SILENCE as its answer, in case the peer missed the first one or had declared this node dead.
+ * Replaces flow replication when replication is disabled on this node. This class sends each peer a SILENCE frame,
+ * which tells the peer to drop its replicas of this node's flows. Peers keep sending one frame per second. Each frame
+ * is answered with SILENCE, in case the peer missed the first SILENCE or had declared this node dead.
  */
 public final class DisabledReplication implements Replication {
 

@@ -21,7 +21,7 @@ final class FlowFingerprint {
 
     static final int BUCKETS = 1024;
 
-    /** The number of low bits in a flow's hash that do not identify the flow, but cover its target and options. */
+    /** The number of low bits in a flow's hash that cover its target and options. The other bits identify it. */
     private static final int REST_BITS = 19;
 
     private static final long REST = (1 << REST_BITS) - 1;

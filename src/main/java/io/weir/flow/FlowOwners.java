@@ -34,7 +34,7 @@ record FlowOwners(
         return stream == null ? FlowKind.NEWEST : stream.holds();
     }
 
-    /** Whether the peer's version can store this node's own flow with the given flow's addresses and ports. */
+    /** Looks up this node's flow with the same addresses and ports. Returns whether the peer's version supports it. */
     boolean canHold(NodeId peer, FlowRecord flow) {
         return heldBy(peer).covers(carried.kindOf(flow));
     }

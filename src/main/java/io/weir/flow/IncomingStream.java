@@ -85,7 +85,7 @@ final class IncomingStream {
         return isInSync() && state != State.REPAIRING && !flows.requests().lacksFlows();
     }
 
-    /** Handles a new connection to the peer. Resets the clock offset and repeats the last ACK, which may be lost. */
+    /** Handles a new connection to the peer. Resets the clock offset, and repeats the last ACK in case it was lost. */
     void up() {
         delay = new TransitDelay();
         if (state != State.LOST && applied > 0) {
@@ -112,7 +112,7 @@ final class IncomingStream {
         if (state == State.SILENT) {
             return;
         }
-        agreed = false; // while flows are being resent, their END frame brings the checksum instead
+        agreed = false; // only the LIVE state needs a request; a running transfer ends with a checksum anyway
         if (state == State.LIVE) {
             answers.accept(new FlowFrame.Differ(stream));
         }
@@ -129,7 +129,7 @@ final class IncomingStream {
             return;
         }
         if (state == State.LOST || state == State.SILENT) {
-            sendRestartRequest(frame.stream(), now); // even when SILENT, because the peer may have restarted since
+            sendRestartRequest(frame.stream(), now); // a SILENT peer may have restarted with replication enabled
             return;
         }
         if (frame.stream() != stream) {

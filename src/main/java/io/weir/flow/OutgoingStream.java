@@ -26,7 +26,7 @@ final class OutgoingStream {
 
     static final long LINGER_NANOS = 2_000_000;
 
-    /** How long flows from a table scan wait for a frame to fill. They are not urgent, and full frames cost less. */
+    /** How long to wait for more scanned flows to fill a frame. They are not urgent, and full frames cost less. */
     private static final long WALK_LINGER_NANOS = 100_000_000;
 
     private static final long HELLO_RETRY_NANOS = 1_000_000_000;
@@ -222,7 +222,8 @@ final class OutgoingStream {
         if (state == State.HELLO_SENT && now - lastHello >= HELLO_RETRY_NANOS && queue.isEmpty()) {
             sendHello(now);
         }
-        // Repeat HELLO while a scan for other peers runs, or this peer would time out and report ready too early.
+        // This peer may be waiting while a scan serves other peers. Repeat HELLO, so that the peer does not time out
+        // and report too early that it is ready.
         if (state == State.WAITING && now - lastHello >= HELLO_RETRY_NANOS && underway.isEmpty()) {
             enqueueHello(now);
         }

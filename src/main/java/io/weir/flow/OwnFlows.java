@@ -24,8 +24,8 @@ public interface OwnFlows {
 
     /**
      * Returns the id of the flow table. The id changes when the table is recreated, as after a reboot, but not when
-     * only the process restarts. It tells a peer whether flows that this node no longer reports have ended or were
-     * lost.
+     * only the process restarts. If this node stops reporting some flows, a peer uses the id to tell whether they have
+     * ended or were lost with the table.
      */
     long table();
 

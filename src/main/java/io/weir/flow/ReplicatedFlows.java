@@ -25,12 +25,12 @@ import java.util.function.Predicate;
  * nodes, both keep the flow, and resend it at growing intervals to compare their packet times. If the peer closes a
  * flow that this node still forwards, this node resends the flow to the peer.
  *
- * <p>A hash of each reported flow is kept even if the replica table is full, up to twice that table's capacity. A peer
+ * <p>This class keeps a hash of each reported flow, for up to twice as many flows as the replica table holds. A peer
  * that reports more flows counts as out of sync, and the excess is not requested until it has fewer flows.
  */
 final class ReplicatedFlows {
 
-    /** If two nodes forward a flow, a node gives it up once its last packet is this much older than the other's. */
+    /** If two nodes forward the same flow, a node gives it up when its own copy has been idle this much longer. */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
     /** Network delays below this are not added to a flow's idle time, which has a resolution of one second. */
@@ -59,7 +59,7 @@ final class ReplicatedFlows {
     private BucketRequests requests = new BucketRequests();
     private BitSet announced = new BitSet();
 
-    /** Whether the kernel has replicas of this peer's flows that were stored before its current stream began. */
+    /** Whether the kernel still has replicas from an earlier replication stream of this peer. */
     private boolean hasOldShadows;
 
     /** Whether the kernel has replicas of flows that this peer no longer reports. */
@@ -239,8 +239,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Whether the peer's flow table was recreated, as after a reboot, since its flows were replicated here. The result
-     * stays true until this node has taken over the flows that the peer lost.
+     * Whether the peer has recreated its flow table, as after a reboot, so that the stored replicas come from its old
+     * table. The result stays true until this node has taken over the flows that the peer lost.
      */
     private boolean isOtherTable() {
         OptionalLong before = shadows.table(owner);
@@ -345,7 +345,8 @@ final class ReplicatedFlows {
         counts.unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
-        // Retry flows that both nodes forward, unless the peer is too old to receive this node's copy and yield.
+        // If both nodes forward a flow, request it again later. Skip this if the peer's version cannot read this node's
+        // copy, because such a peer never gives the flow up.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

@@ -127,7 +127,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         enqueue(now -> exchange.addresses(current, now));
     }
 
-    /** Reports a configuration change, so that peers are asked to resend flows whose targets were unknown here. */
+    /** Reports a configuration change. Peers are then asked to resend the flows whose targets were unknown here. */
     public void configured() {
         enqueue(_ -> exchange.configured());
     }

@@ -18,8 +18,8 @@ public interface Shadows {
      * TCP sequence offset, the two are different connections, and the one that was established later wins.
      *
      * <p>For the same connection, an existing replica is replaced, even if it came from another peer. If this node
-     * forwards the connection itself, it keeps its flow if that has been idle for less than two seconds, or for less
-     * time than the peer's. Otherwise this node's flow becomes a replica of the peer's.
+     * forwards the connection itself, it keeps its flow if the flow has been idle for less than two seconds, or for
+     * less time than the peer's. Otherwise this node's flow becomes a replica of the peer's.
      */
     Result put(NodeId owner, List<FlowRecord> flows);
 
@@ -52,8 +52,8 @@ public interface Shadows {
     Set<NodeId> owners();
 
     /**
-     * Returns the id of the peer's flow table from which its replicas came, as recorded by {@link #noteTable}. The
-     * value survives a restart. Empty if it was never recorded.
+     * Returns the peer's flow table id, as recorded by {@link #noteTable}. The id identifies the table that the
+     * replicas came from, and survives a restart. Returns empty if no id was recorded.
      */
     OptionalLong table(NodeId owner);
 
@@ -66,7 +66,6 @@ public interface Shadows {
     /** Returns the number of flows that are replicated from all peers. */
     long size();
 
-    /** Returns the maximum number of replicated flows. */
     long capacity();
 
     /**

@@ -22,7 +22,7 @@ final class CurrentDecisions {
 
     private CurrentDecisions() {}
 
-    /** Lists this node's decisions of the given kinds, except drains and open circuits that peers already know. */
+    /** Lists this node's decisions of the given kinds. Omits drains and open circuits if the peers know of them. */
     static List<Decision> unreported(Conditions conditions, Set<SharedFact.Kind> kinds, FactStore store) {
         return of(conditions).stream()
                 .filter(decision -> kinds.contains(decision.kind()))

@@ -66,7 +66,7 @@ public final class DrainWait {
         holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());
     }
 
-    /** Sets the test for whether a peer has replicated flows here that no live node has taken over yet. */
+    /** Sets the predicate that says whether some of a peer's replicated flows still wait to be taken over. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         isHeld = held;
     }

@@ -73,8 +73,9 @@ public final class FactExchange {
     }
 
     /**
-     * Restores the target state saved before a restart, with its original timestamps, so that later decisions of peers
-     * win. Call this method first. The engine receives the state at the first call of {@link #configured}.
+     * Restores the target state that was saved before a restart. The state keeps its original timestamps, so newer
+     * decisions of peers override it. Call this method first. The engine receives the state at the first call of {@link
+     * #configured}.
      *
      * @param draining the peers that drains were waiting for
      */
@@ -137,7 +138,7 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !put(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // replaces any older override that is still queued for the engine
+        learned(facts); // the engine's queue may have older overrides, which must be replaced
     }
 
     /** Stores a target's state. Returns false if the store has no space for another unconfigured target. */
@@ -270,7 +271,7 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // Resend failed checks, because peers overrule them until they learn that this node shares health.
+            // Resend failed checks. The peers overruled them until they learned that this node shares its results.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }
@@ -299,7 +300,7 @@ public final class FactExchange {
         });
     }
 
-    /** Handles a frame, and returns false if it is malformed. A sender that has not joined yet is ignored. */
+    /** Handles a frame, and returns false if it is malformed. Frames from non-members are ignored. */
     public boolean received(NodeId from, byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (peers.isUp(from)) {

@@ -29,9 +29,9 @@ sealed interface FactFrame {
     }
 
     /**
-     * A target's shared state, with an age that makes the state expire once no node has the target configured.
+     * A target's shared state and its age. The state expires when no node has the target configured any more.
      *
-     * @param ageMs the time since any node was known to have the target configured; 0 if the sender has it configured
+     * @param ageMs the time since the target was last known to be configured on any node; 0 if the sender has it
      */
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 

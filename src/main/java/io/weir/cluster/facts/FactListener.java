@@ -20,7 +20,7 @@ public interface FactListener {
     /** Reports the peers' remaining connections for one drain of a target. */
     void drainCounts(ProxyTarget target, HybridTime drain, Map<NodeId, Long> connections);
 
-    /** Requests new health checks of targets whose failure was reported by a peer that no longer checks them. */
+    /** Requests new health checks of these targets. A peer reported them as failed, but no longer checks them. */
     void recheck(Set<ProxyTarget> targets);
 
     /** Reports that sharing of these kinds of target state was disabled, so the peers' reports no longer apply. */

@@ -70,9 +70,9 @@ final class FactPeers {
     }
 
     /**
-     * Records that a peer has finished sending the target state that this node lacked.
+     * Records that a peer has answered a synchronization request, and has sent all target state that this node lacked.
      *
-     * @param isInformed whether the request that the peer answered had this node's current health check configuration
+     * @param isInformed whether that request carried this node's current health check configuration
      */
     void answered(NodeId id, boolean isInformed) {
         Optional.ofNullable(peers.get(id)).ifPresent(peer -> {

@@ -18,8 +18,8 @@ import java.util.function.Predicate;
  * Stores the facts (the shared health, circuit and drain state of targets) that this node knows. Facts about configured
  * targets never expire. Other facts are kept for a while, because configurations differ during a rollout.
  *
- * <p>A fact's age is the time since any node was known to have its target configured. A fact older than {@link
- * #staleMs} is no longer sent, so that nodes that have deleted it do not get it back. At twice that age, it is deleted.
+ * <p>A fact's age is the time since its target was last known to be configured on any node. A fact older than {@link
+ * #staleMs} is no longer sent, so it cannot return to a node that has deleted it. At twice that age, it is deleted.
  */
 final class FactStore {
 
@@ -139,7 +139,7 @@ final class FactStore {
         }
     }
 
-    /** Returns the entries that will expire unless a peer confirms that it has their target configured. */
+    /** Returns the entries that will expire unless a peer confirms that their targets are still configured. */
     List<FactKey> unconfirmed(long now) {
         return entries.entrySet().stream()
                 .filter(entry -> age(entry.getKey(), entry.getValue(), now) >= CONFIRM_AFTER * interval)

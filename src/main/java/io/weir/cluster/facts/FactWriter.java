@@ -28,7 +28,7 @@ import java.util.function.Predicate;
  */
 final class FactWriter {
 
-    /** The default frame version. Version 1 lacked the health check hash and the health set by an operator. */
+    /** The default frame version. Version 1 had no hash of the health checks and no operator-set health. */
     static final int BASE_VERSION = 2;
 
     /**

@@ -43,7 +43,7 @@ final class HealthConflicts {
         this.trust = trust;
     }
 
-    /** Once a second, returns a frame with this node's conflicting check results, if there are any, for all peers. */
+    /** Returns a frame for all peers with this node's conflicting check results, if any. Does so once a second. */
     Optional<byte[]> tick(long now) {
         if (now < nextAt) {
             return Optional.empty();

@@ -84,7 +84,7 @@ final class HealthTrust {
         recheckAllUntrusted();
     }
 
-    /** Stops sharing health results. Cancels the overrides set on peers, and rechecks all targets with a report. */
+    /** Stops sharing health results. Cancels the peers' health overrides, and rechecks every reported target. */
     void stopSharing(NodeId self) {
         local.clear();
         Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
@@ -127,7 +127,7 @@ final class HealthTrust {
         return assignment
                 .check(target)
                 .map(check -> check.interval()
-                        // Checks never overlap, so count as many intervals per check as its timeout spans.
+                        // Checks never overlap, so one check can take several intervals if its timeout is long.
                         .multipliedBy(Math.ceilDiv(
                                 check.timeout().toMillis(),
                                 Math.max(1, check.interval().toMillis())))

@@ -120,7 +120,7 @@ final class LocalDecisions {
         return new Health(true, "", false, clock.time());
     }
 
-    /** Returns this node's check results for targets whose health no node has reported to the cluster yet. */
+    /** Returns this node's check results for the targets that have no health report in the cluster yet. */
     List<Decision> unreported(FactStore store) {
         return ownChecks.values().stream()
                 .filter(found -> store.get(new FactKey(found.target(), SharedFact.Kind.HEALTH))
@@ -142,13 +142,13 @@ final class LocalDecisions {
         return ownChecks.values().stream();
     }
 
-    /** Creates the shared form of a health override, with a timestamp later than that of the value it replaces. */
+    /** Converts a health override to the form that is sent to peers. Its timestamp is later than the old value's. */
     SharedFact stampForced(Optional<Boolean> healthy, Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
         return new SharedFact.Forced(healthy, clock.after(current.map(SharedFact::at)));
     }
 
-    /** Creates the shared form of a decision, with a timestamp later than that of the value it replaces. */
+    /** Converts a decision to the form that is sent to peers. Its timestamp is later than the old value's. */
     SharedFact stamp(Decision decision, Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
         HybridTime at = clock.after(current.map(SharedFact::at));
@@ -168,7 +168,7 @@ final class LocalDecisions {
         };
     }
 
-    /** Creates the shared form of an operator's command, which takes precedence over all health checks. */
+    /** Converts an operator's command to the form that is sent to peers. The command overrides all health checks. */
     SharedFact stampManual(Decision decision, Optional<SharedFact> current, long wall) {
         SharedFact fact = stamp(decision, current, wall);
         return fact instanceof Health health && health.upheld() ? health.saidByHand() : fact;

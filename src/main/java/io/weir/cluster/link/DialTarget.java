@@ -3,11 +3,7 @@ package io.weir.cluster.link;
 import io.weir.model.NodeId;
 import java.util.Optional;
 
-/**
- * The destination of an outgoing connection.
- *
- * @param node the node that is expected to answer; if empty, any node may answer
- */
+/** The destination of an outgoing connection. If {@code node} is present, that node must be the one that answers. */
 public record DialTarget(PeerAddress address, Optional<NodeId> node) {
 
     /** Creates a destination at which any node may answer, such as a seed address. */

@@ -98,7 +98,7 @@ public record Identity(
         this(node, boot, address, age, true, hostName, true, true, standing, true, true);
     }
 
-    /** Whether the node supports {@link LinkKind#CONFIG} links. One capability bit covers these and persistence. */
+    /** Whether the node supports {@link LinkKind#CONFIG} links. They share a capability bit with persistence. */
     public boolean takesConfigLinks() {
         return holdsPersistence;
     }

@@ -49,11 +49,7 @@ public final class Keyring {
         return new Keyring(List.of());
     }
 
-    /**
-     * Reads a keyring file.
-     *
-     * @throws IllegalStateException if the file is unusable. The message has the path, the line and the reason
-     */
+    /** @throws IllegalStateException if the file is unusable. The message has the path, the line and the reason */
     public static Keyring read(Path file) {
         String what = "the keyring " + file;
         try {

@@ -36,7 +36,7 @@ public interface LinkHandler {
         WRONG_NODE
     }
 
-    /** Decides whether to keep a connection that was dialed without expecting a particular node, as for a seed. */
+    /** Decides whether to keep an outgoing connection. Called only if any node may answer, as for a seed. */
     default Answer answered(PeerAddress called, Identity answering) {
         return Answer.WANTED;
     }

@@ -4,11 +4,7 @@ import io.weir.model.Cluster.Seed;
 import io.weir.model.PortRange;
 import java.net.InetSocketAddress;
 
-/**
- * Address and port where a node is reached.
- *
- * @param host an IP address or a host name
- */
+/** The address and port of a node. {@code host} is an IP address or a host name. */
 public record PeerAddress(String host, int port) {
 
     public PeerAddress {

@@ -65,7 +65,7 @@ public final class TestHandshake {
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         SecureRandom random = new SecureRandom();
-        // Advertise the called node's own address as ours. The node would keep dialing any other address as a peer.
+        // Advertise the called node's own address as ours. Otherwise that node would keep dialing us as a peer.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
         return new Handshake(

@@ -63,7 +63,7 @@ public final class Agreement {
      *
      * @param deadline the time at which the newest revision is rolled back unless an operator confirms it
      * @param behind describes the revisions that a starting node must still fetch
-     * @param hasFitPeer whether some peer runs its newest revision and could take over the VIPs
+     * @param hasFitPeer whether at least one peer runs the newest revision it has and could take over the VIPs
      * @param isCatchingUp whether a peer has newer revisions, which may confirm this node's newest revision or resolve
      *     a diverged history
      */
@@ -212,7 +212,10 @@ public final class Agreement {
         }
     }
 
-    /** Lists the revisions to fetch from a peer, oldest first, as a gap would look like a diverged history. */
+    /**
+     * Lists the revisions to fetch from a peer. The oldest comes first, because a gap in the revisions would look like
+     * a diverged history.
+     */
     private List<String> missing(Status status) {
         History history = replica.history();
         int floor = history.floor();

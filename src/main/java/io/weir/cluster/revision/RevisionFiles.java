@@ -40,7 +40,7 @@ public final class RevisionFiles implements RevisionStore {
     private final RunRecord record;
     private final Map<String, Revision> unwritten = new HashMap<>();
 
-    /** The running revision and its parent, cached so that the node can run or roll back if their files are lost. */
+    /** Caches the running revision and its parent. The node can then run or roll back even if their files are lost. */
     private Map<String, Revision> inUse = Map.of();
 
     private Optional<RunRecord.Entry> last;

@@ -71,7 +71,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
         return stored.substring(0, Math.min(stored.length(), stored.indexOf("\n\n") + 2));
     }
 
-    /** Returns the existing files that record the running revision, in the order in which a start reads them. */
+    /** Returns the existing files that record the running revision. A starting node reads them in this order. */
     public List<Path> files() {
         return Stream.concat(Stream.of(runtimeCopy).filter(_ -> isAdopted), Stream.of(onDisk))
                 .filter(Files::exists)
@@ -122,7 +122,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
         }
     }
 
-    /** Deletes a file that could not be updated, or its stale content would make the node start an older revision. */
+    /** Deletes a file that could not be updated. Its stale content would make the node start an older revision. */
     private static void discard(Path file, IOException failed) {
         LOG.warn("cannot record the running revision in {}: {}", file, failed.getMessage());
         lineFile(file).remove();

@@ -102,7 +102,10 @@ public record CheckResults(
         return failures;
     }
 
-    /** Whether the target is healthy here and no peer's check has failed, so that peers may take over its checks. */
+    /**
+     * Whether this node may leave a target's health checks to its peers. The target must be healthy here, and no peer's
+     * check may have failed.
+     */
     public boolean isUndisputed(ProxyTarget target) {
         Report report = reports.get(target);
         return is(target, Status.HEALTHY) && (report == null || report.fact.healthy() || report.fact.byHand());

@@ -63,7 +63,7 @@ final class ConditionCopies {
         return rest;
     }
 
-    /** Removes the slow start state of recovered targets that have reached their full weight. */
+    /** Ends slow start for the targets that have reached their full weight. */
     static Conditions withoutRecovered(Conditions conditions, Duration step, long now) {
         if (conditions.backSince().values().stream().noneMatch(since -> Recovery.percent(since, step, now) == 100)) {
             return conditions;

@@ -104,7 +104,7 @@ final class ConfigValidation {
         }
     }
 
-    /** Finds the previous version of each changed proxy, by name. */
+    /** Finds the previous version of each changed proxy. The result is keyed by proxy name. */
     private static Map<String, Proxy> named(List<Proxy> fresh, List<Proxy> before) {
         Set<String> names = new HashSet<>();
         fresh.forEach(proxy -> names.add(proxy.name()));

@@ -19,7 +19,10 @@ public final class Decisions {
 
     private Decisions() {}
 
-    /** Converts check results to messages for peers. A failure due to a missing local route counts as unchecked. */
+    /**
+     * Converts check results to messages for peers. If this host has no route to a target, the message says that the
+     * target was not checked.
+     */
     public static List<Decision> of(Event.HealthChanged changed) {
         List<Decision> decisions = new ArrayList<>();
         changed.targets().forEach((target, result) -> {
@@ -87,9 +90,9 @@ public final class Decisions {
     }
 
     /**
-     * Returns the circuit change to send to peers, if any. Changes with a local cause are not sent: a circuit that
-     * opened because this host has no route to the target, or one that closed because the breaker was disabled or the
-     * target was removed.
+     * Returns the circuit change to send to peers, if any. Changes with a local cause are not sent. A circuit opens for
+     * a local cause if this host has no route to the target. It closes for a local cause if the breaker was disabled or
+     * the target was removed.
      */
     private static Optional<Decision> circuit(ProxyTarget target, Circuit before, Circuit after, State state) {
         if (after instanceof Circuit.Open open) {

@@ -73,8 +73,9 @@ public final class Failovers {
     }
 
     /**
-     * Adds each target of a group to {@code needed} if it must serve, or to {@code replaced} if a backup serves
-     * instead. A drain affects all groups of a proxy, so it lasts as long as the target is replaced in any group.
+     * Classifies the targets of a group. A target goes into {@code needed} if it must serve traffic, and into {@code
+     * replaced} if a backup serves in its place. A drain affects all groups of a proxy, so a target stays drained while
+     * a backup replaces it in any group.
      */
     private void sort(
             String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {

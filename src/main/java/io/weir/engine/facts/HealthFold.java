@@ -31,7 +31,7 @@ final class HealthFold {
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            if (change.isEmpty() && !isUnchecked) { // a re-added target stays UNKNOWN
+            if (change.isEmpty() && !isUnchecked) { // a target that was removed and added again stays UNKNOWN
                 own.remove(target);
                 localFaults.remove(target);
             }
@@ -93,7 +93,7 @@ final class HealthFold {
 
         Set<String> proxies = added.stream().map(ProxyTarget::proxy).collect(Collectors.toSet());
         Map<ProxyTarget, HealthStatus> own = new HashMap<>(state.checks().own());
-        Set<ProxyTarget> seen = new HashSet<>(); // if several groups have a target, use the first one's check
+        Set<ProxyTarget> seen = new HashSet<>(); // if groups share a target, the first group's check applies
         for (Proxy proxy : desired.proxies()) {
             if (proxies.contains(proxy.name()) && proxy.isChecked(desired.settings())) {
                 proxy.groups().flatMap(group -> group.targets().stream()).forEach(target -> {

@@ -67,7 +67,7 @@ public record State(
                 new CheckResults(conditions.health(), Set.of(), Map.of()));
     }
 
-    /** Returns the target state to send to peers, without the health of targets that this host has no route to. */
+    /** Returns the target state to send to peers. If this host has no route to a target, its health is omitted. */
     public Conditions shareableConditions() {
         Map<ProxyTarget, HealthStatus> health = new HashMap<>(conditions.health());
         health.keySet().removeAll(checks.localFaults());

@@ -33,7 +33,7 @@ public final class TargetEndpoints {
                 .toList();
     }
 
-    /** Returns the endpoints that a proxy's host names resolved to earlier and that DNS may return again. */
+    /** Returns the former endpoints of a proxy's host names. DNS may return these addresses again. */
     static Stream<Endpoint> former(Proxy proxy, Observed observed) {
         return observed.former().isEmpty()
                 ? Stream.of()

@@ -20,7 +20,7 @@ import java.util.function.BiConsumer;
 public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes> denied) {
     public static final AccessList NONE = known(0);
 
-    /** Represents lists that are already installed in the kernel, and of which only the checksum was read back. */
+    /** Represents lists that are already installed in the kernel. Only their checksum is known. */
     public static AccessList known(long id) {
         return new AccessList(id, Optional.empty(), Optional.empty());
     }

@@ -49,7 +49,7 @@ public interface ActiveFlows {
         return Map.of();
     }
 
-    /** Returns the highest id of any current or removed proxy that may still have connections, or 0 if none has. */
+    /** Returns the highest proxy id that may still have connections, or 0. The ids of removed proxies count too. */
     default int highestProxy() {
         return 0;
     }

@@ -127,7 +127,7 @@ public record Image(
 
     public record RouteKey(int proxy, Cidr source) implements Match {
 
-        /** Written out because the equals method that Java generates for a record is slower. */
+        /** Implemented by hand, because the equals method that Java generates for a record is slower. */
         @Override
         public boolean equals(Object other) {
             return this == other || other instanceof RouteKey key && proxy == key.proxy && source.equals(key.source);
@@ -142,9 +142,8 @@ public record Image(
     public record Route(int group, boolean persistent) {}
 
     /**
-     * The attachment of the data path to one interface.
-     *
-     * @param mode the desired attach mode or, if the value was read from the kernel, the actual mode
+     * The attachment of the data path to one interface. If the value was read from the kernel, {@code mode} is the
+     * actual attach mode. Otherwise it is the desired mode.
      */
     public record Hook(int interfaceIndex, Settings.XdpMode mode) {}
 
@@ -155,8 +154,8 @@ public record Image(
      * @param hashKey the secret key of the hash that chooses a target
      * @param guarded the interfaces on which clients can reach targets only through listeners
      * @param maxConnections the connection limits of targets, by index
-     * @param retiring maps each interface that stays attached only for the connections of removed listeners to the
-     *     numbers of the existing proxies that used to listen there
+     * @param retiring the interfaces that stay attached only for the connections of removed listeners. Each value has
+     *     the numbers of the existing proxies that used to listen on the interface
      */
     public record Parameters(
             Settings.Timeouts timeouts,
@@ -179,7 +178,7 @@ public record Image(
             this(timeouts, events, totals, seed, limits, 0, HashKey.NONE, Set.of(), Map.of(), Map.of());
         }
 
-        /** Returns a copy with new values for the three fields that are stored in BPF maps of their own. */
+        /** Returns a copy with new values for three fields. Each of these fields has its own BPF map. */
         public Parameters with(
                 Set<Integer> interfaces, Map<Integer, Integer> connections, Map<Integer, Set<Integer>> retiring) {
             return new Parameters(

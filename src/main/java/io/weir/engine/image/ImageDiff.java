@@ -120,7 +120,7 @@ public final class ImageDiff {
         return changed;
     }
 
-    /** Returns the numbers of the target groups that new or changed listeners and routes refer to. */
+    /** Finds the new or changed listeners and routes, and returns the numbers of their target groups. */
     private Set<Integer> groupsOfNewUsers() {
         Set<Integer> groups = new HashSet<>();
         changed(installed.services(), image.services()).values().forEach(service -> groups.add(service.group()));

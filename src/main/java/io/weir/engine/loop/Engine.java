@@ -86,10 +86,8 @@ public final class Engine implements AutoCloseable {
     }
 
     /**
-     * Waits for a snapshot that is newer than the given generation.
-     *
-     * @return the latest snapshot, which is not newer if the timeout expired or the engine was closed
-     * @throws InterruptedException if the thread is interrupted while waiting
+     * Waits for a snapshot that is newer than the given generation, and returns the latest snapshot. The result may not
+     * be newer if the timeout expires or the engine is closed.
      */
     public Snapshot awaitAfter(long generation, Duration timeout) throws InterruptedException {
         return publisher.awaitAfter(generation, timeout);
@@ -162,7 +160,7 @@ public final class Engine implements AutoCloseable {
         int taken = reconciliation.turn(mailbox, now);
         lastTurn = now;
         if (publisher.latest().generation() != generation) {
-            publisher.wake(); // done last, so that threads waiting for a command's result run first
+            publisher.wake(); // wake snapshot readers last, so that the callers of commands run first
         }
         return taken;
     }

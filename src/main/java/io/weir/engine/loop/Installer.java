@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /** A failed attach, or a failed detach if {@code wanted} is empty. Only an identical retry is delayed. */
+    /** A failed attach or detach. {@code wanted} is empty for a detach. A changed request skips the backoff. */
     private record HookFailure(Optional<Hook> wanted, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
@@ -93,7 +93,7 @@ final class Installer {
         Map<String, String> newFailures = new TreeMap<>();
         for (Write write : writes(before, image)) {
             if (write instanceof Write.Detach detach && !newFailures.isEmpty()) {
-                // After a failed attach, the command may be rolled back, so postpone detaching other interfaces.
+                // An attach has failed, so the command may be rolled back. Do not detach other interfaces yet.
                 restore(hooks, detach.interfaceName(), before);
                 continue;
             }
@@ -114,8 +114,8 @@ final class Installer {
     }
 
     /**
-     * Lists the writes that are needed. An interface whose attach or detach failed is always written again, because the
-     * kernel may have changed the attachment despite the error.
+     * Lists the writes that are needed. A failed attach or detach is always repeated, because the kernel may have
+     * changed the attachment despite the error.
      */
     private List<Write> writes(Image before, Image image) {
         List<Write> writes = new ArrayList<>(ImageDiff.diff(before, image));

@@ -168,7 +168,7 @@ final class Reconciliation {
         boolean retires = retirementChecks.isDue(now)
                 && plan.filter(last -> !last.retirements().since().isEmpty()).isPresent();
         if (isReady() && (factsChanged || due || retires || !commands.isEmpty() || !idle.isEmpty())) {
-            Set<Integer> first = idle; // valid for the first batch only, after which the targets may get flows
+            Set<Integer> first = idle; // after the first batch, these targets may no longer be idle
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, first, now);
                 first = Set.of();
@@ -293,8 +293,9 @@ final class Reconciliation {
     }
 
     /**
-     * Selects the attach errors that make a command fail. An error is ignored if the interface was only auto-detected
-     * as receiving replies from targets, because those replies are still translated where they leave the host.
+     * Selects the attach errors that make a command fail. Weir attaches to some interfaces automatically, only because
+     * replies from targets arrive there. Errors on those interfaces are ignored, because the replies are still
+     * translated where they leave the host.
      */
     private List<String> commandErrors(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

@@ -19,12 +19,13 @@ import java.util.TreeMap;
 
 /**
  * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number. A changed
- * group keeps its number, so that one map write updates all of its listeners and routes. If only some of them change,
- * the changed group gets a new number, because otherwise some clients would briefly reach the wrong targets.
+ * group keeps its number, so that one map write updates all of its listeners and routes. If the change applies to only
+ * some of those listeners and routes, the changed group gets a new number. Otherwise some clients would briefly reach
+ * the wrong targets.
  */
 final class GroupNumbers {
 
-    /** The maximum number of target groups. The map in bpf/abi/config_maps.h has an IPv4 and an IPv6 entry each. */
+    /** The maximum number of target groups. Each has an IPv4 and an IPv6 map entry (bpf/abi/config_maps.h). */
     static final int CAPACITY = 32_768;
 
     private final SharedMap.Edit<GroupKind, Integer> numbers;
@@ -42,8 +43,8 @@ final class GroupNumbers {
     private final Map<Integer, Set<Optional<GroupKind>>> switches = new TreeMap<>();
 
     /**
-     * @param inMaps the group numbers that are in use in the kernel, which may include some that {@code before} lacks
-     * @param unclaimed the groups that have a number but that no listener or route refers to yet
+     * @param inMaps the group numbers that the kernel uses. Some of them may be missing from {@code before}
+     * @param unclaimed the groups that already have a number, although no listener or route uses them yet
      */
     GroupNumbers(Ids.Groups before, Set<Integer> inMaps, Set<GroupKind> unclaimed, TableNumbers tables, long now) {
         this.inMaps = inMaps;
@@ -88,7 +89,7 @@ final class GroupNumbers {
         return number;
     }
 
-    /** Records that a listener or route moves from this group number to group {@code to}, or is removed if empty. */
+    /** Records that a listener or route switches to another group. {@code to} is empty if it was removed instead. */
     void switches(int number, Optional<GroupKind> to) {
         if (uses.of(number) == 0) {
             switches.computeIfAbsent(number, key -> new HashSet<>()).add(to);

@@ -77,7 +77,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
         for (int position = 0; position < group.targets().size(); position++) {
             Target target = group.targets().get(position);
             List<Endpoint> endpoints = TargetEndpoints.endpoints(target, state.observed());
-            // A host name is one server. Tunnel across IP families only if no address has the VIP's family.
+            // A host name is one server. Tunnel across IP families only if it has no address in the VIP's family.
             if (vipFamily.isPresent()
                     && endpoints.stream().noneMatch(place -> place.address().family() == vipFamily.get())) {
                 tunnelled.addAll(endpoints);
@@ -122,7 +122,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
 
     /**
      * Whether a drained target keeps its UDP flows and persistence entries. The entries are kept even after the drain
-     * has finished, because FTP clients need them: the data proxy finishes draining long before the control proxy.
+     * has finished, because FTP needs them: data connections finish draining long before the control connection does.
      */
     private static boolean keepsClients(Place place, WeightInputs weighing) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();

@@ -93,7 +93,7 @@ public final class Hooks {
                 .collect(Collectors.toSet());
     }
 
-    /** Whether the only reason to attach to the interface is that the routing table shows replies arriving there. */
+    /** Whether the interface is attached only because the routing table shows that replies arrive on it. */
     public static boolean isOnlyFound(State state, ReplyPaths replies, String name) {
         return state.desired().orElseThrow().settings().replyInterfaces().isEmpty()
                 && Set.of(Purpose.REPLY).equals(purposes(state, replies).get(name));
@@ -103,7 +103,7 @@ public final class Hooks {
         purposes.computeIfAbsent(name, key -> EnumSet.noneOf(Purpose.class)).add(purpose);
     }
 
-    /** Returns the attachment of an interface that was renamed, which is kept until the configuration changes. */
+    /** Returns the attachment of a renamed interface. The attachment is kept until the configuration changes. */
     private static Optional<Hook> renamed(State state, Image installed, String name) {
         return Optional.ofNullable(installed.hooks().get(name))
                 .filter(hook -> state.links().stream()

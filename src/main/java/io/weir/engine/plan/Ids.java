@@ -53,8 +53,8 @@ public record Ids(
      * @param bySlots finds a table by its contents
      * @param uses the contents and the reference count of each table
      * @param sizes how many tables have each size
-     * @param orphans the tables that were found in the kernel after a restart and that no group uses yet
-     * @param freed the freed slices that a packet in flight may still read, each with the time when it was freed
+     * @param orphans the tables from before a restart that no group uses yet
+     * @param freed the time at which each slice was freed. A packet in flight may still read these slices
      * @param space the parts of the array that are in use
      */
     public record Tables(
@@ -69,7 +69,7 @@ public record Ids(
     /**
      * @param numbers the id of each target group, keyed by the group's Maglev tables
      * @param uses how many listeners and routes refer to each id
-     * @param freed the freed ids that a packet in flight may still use, each with the time when it was freed
+     * @param freed the time at which each id was freed. A packet in flight may still use these ids
      * @param taken the ids that are in use
      */
     public record Groups(
@@ -128,7 +128,7 @@ public record Ids(
     }
 
     /**
-     * @param bits the port's {@link PortBits}. The target bits are set too if targets use the listener's port
+     * @param bits the port's {@link PortBits}. If a target has the same port number, the bits for targets are set too
      * @param targets the indices of the targets that may have flows from this port
      * @param idleSince when the port's last listener was removed, or {@link #IN_USE}
      */

@@ -179,7 +179,7 @@ public final class ImagePlanner {
                     .forEach(key ->
                             groups.switches(groups.of(route.group().kind()), Optional.ofNullable(routes.get(key))));
         }
-        if (!isPreviousInstalled) { // the kernel may not match the previous plan, so check both
+        if (!isPreviousInstalled) { // the kernel's maps may differ from the previous plan, so examine both
             for (Image image : List.of(previous.image(), installed.image())) {
                 image.services()
                         .forEach((key, service) ->

@@ -15,7 +15,7 @@ import java.util.Set;
 
 /**
  * Updates the bits that mark listener ports in the port map. The data path needs these bits to recognize packets of
- * established flows. The bits of a removed listener therefore stay set until all targets that it used have no flows.
+ * established flows. The bits of a removed listener therefore stay set while any of its former targets has flows.
  */
 final class ListenerPorts {
 
@@ -109,8 +109,9 @@ final class ListenerPorts {
     }
 
     /**
-     * Recovers the listener ports from the maps after a restart. The port map stores single ports, so adjacent ports
-     * with the same bits are merged into a range, if the settings map says that their 1,024-port block has a range.
+     * Recovers the listener ports from the maps after a restart. The port map stores only single ports. The settings
+     * map marks each block of 1,024 ports that overlaps a port range. In a marked block, adjacent ports with the same
+     * bits are merged into a range.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

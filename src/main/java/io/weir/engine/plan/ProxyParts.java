@@ -294,7 +294,7 @@ final class ProxyParts {
             return targets.isKnown(endpoint) ? targets.index(endpoint) : 0;
         }
 
-        /** Allocates map indices for a group's targets. A link-local target without its interface gets no new index. */
+        /** Allocates indices for a group's targets. A link-local target gets no new index if its NIC is missing. */
         private int[] claim(GroupPlan plan) {
             int bits = PortBits.target(proxy.listen().protocols());
             int[] indices = plan.targets().stream()

@@ -15,13 +15,13 @@ import java.util.stream.Stream;
 
 /**
  * Tracks <em>retiring</em> interfaces, which have lost their last listener but stay attached until their connections
- * have ended. Flow records do not name their interface, so an interface waits for every flow that might use it. These
- * are the flows that began before it retired, and whose proxy either listened there or has been removed.
+ * have ended. Flow records do not name their interface, so an interface waits for every flow that might use it. Such
+ * flows began before the interface retired. They belong to a removed proxy, or to a proxy that listened there.
  *
  * @param listeners the existing proxies that listen or have listened on each attached interface, by interface index
  * @param since when each retiring interface lost its last listener, by interface index
  * @param inherited the interfaces that were attached before this process started. Their former listeners are unknown,
- *     so any proxy with a flow from that time counts as one
+ *     so any proxy with a flow from before the start counts as a former listener
  * @param startedAt when this process first computed the map contents
  */
 public record Retirements(
@@ -31,7 +31,7 @@ public record Retirements(
     private static final long MARGIN_MS = 2_000;
 
     /**
-     * Recovers from the maps which interfaces stay attached only for old connections. The maps do not store when an
+     * Reads from the maps which interfaces stay attached only for old connections. The maps do not store when an
      * interface lost its listeners, so each interface waits for all flows that exist now.
      */
     static Retirements recovered(Image image, long now) {
@@ -123,7 +123,7 @@ public record Retirements(
         return hooks;
     }
 
-    /** Maps each interface that stays attached only for old connections to the proxies that listened there. */
+    /** Returns the interfaces that stay attached only for old connections, with the proxies that listened on each. */
     public Map<Integer, Set<Integer>> retiring() {
         Map<Integer, Set<Integer>> retiring = new HashMap<>(listeners);
         retiring.keySet().retainAll(since.keySet());

@@ -38,7 +38,7 @@ final class TableNumbers {
     private final long now;
 
     /**
-     * @param inMaps the tables that are in use in the kernel, which may include some that {@code before} lacks
+     * @param inMaps the tables that the kernel uses. Some of them may be missing from {@code before}
      * @param indices returns the map index of each target
      */
     TableNumbers(Ids.Tables before, Collection<Slice> inMaps, long now, ToIntFunction<Endpoint> indices) {

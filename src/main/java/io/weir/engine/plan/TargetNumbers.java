@@ -27,7 +27,7 @@ final class TargetNumbers {
     private final Set<Integer> changed = new LinkedHashSet<>();
     private final Set<Integer> changedPorts = new LinkedHashSet<>();
 
-    /** @param inMaps the target indices in use in the kernel, which may include some that {@code before} lacks */
+    /** @param inMaps the target indices that the kernel uses. Some of them may be missing from {@code before} */
     TargetNumbers(Ids.Targets before, Set<Integer> inMaps) {
         targets = before.ids().edit();
         endpoints = before.endpoints().edit();
@@ -100,7 +100,7 @@ final class TargetNumbers {
         return target.index();
     }
 
-    /** Frees the indices of removed targets that have no flows and whose reuse delay is over, and returns them. */
+    /** Frees and returns the indices of removed targets, once their flows have ended and the reuse delay is over. */
     Set<Integer> settle(Set<Integer> idle, long delayMs, long now) {
         for (int index : released) {
             Endpoint endpoint = endpoints.get(index);
