@@ -55,7 +55,7 @@ final class HostSetup {
         refresh();
     }
 
-    /** Stops XDP redirects first, because many drivers accept redirected frames only while they run XDP. */
+    /** Stops XDP redirects before detaching. Many drivers accept redirected frames only while they run XDP. */
     void detach(String name) {
         stopRedirects(name);
         log(sysctls.closeLocalnet(Optional.of(name)));

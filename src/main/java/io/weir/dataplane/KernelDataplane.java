@@ -235,7 +235,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(sourceNat::reviewPorts);
     }
 
-    /** Stores the MAC addresses of a VIP's remote servers, for VIPs that also have a local server. Thread-safe. */
+    /** Stores the MAC addresses of remote servers, for each VIP that also has a server on this host. Thread-safe. */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects.map(MapShape.SERVER_MACS), macs));
     }
@@ -253,8 +253,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     @Override
     public long flowsOn(int target) {
         return KernelErrors.translate(() -> {
-            // Neither counter is complete: active() omits connections idle past their timeout, open() omits closing
-            // ones.
+            // Use the larger counter: active() omits connections that are idle past their timeout, and open() omits
+            // closing connections.
             long own = halfOpen.on(target)
                     + Math.max(counters.active(target), counters.target(target).open());
             // A flow replicated from a peer (a shadow) also counts, because this node may take it over.

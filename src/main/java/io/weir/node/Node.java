@@ -215,7 +215,7 @@ public final class Node implements AutoCloseable {
         requireListening();
         statistics.start();
 
-        // 5. Join the cluster. It is added to the resources a second time, so that it is closed before the rest.
+        // 5. Join the cluster. Register the cluster service as a resource again, so that it is closed early.
         this.shared = resources.add(
                 new SharedConfiguration(own, stored, clusterService, local, probes::unresolved, counts),
                 SharedConfiguration::close);

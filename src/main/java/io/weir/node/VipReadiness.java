@@ -37,7 +37,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** How long entering standby waits. A new peer must sync, and keepalived must run weir-ready three times. */
+    /** The timeout for entering standby. It allows a new peer to sync, and keepalived to run weir-ready three times. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);

@@ -130,7 +130,6 @@ final class CheckConnection implements AutoCloseable {
                 this::hasExpired);
     }
 
-    /** Whether the check is still waiting for its TCP connection to open. */
     boolean isConnecting() {
         return phase == Phase.CONNECT && datagrams.isEmpty();
     }

@@ -15,11 +15,7 @@ public sealed interface CheckResult {
      */
     record Passed(Duration latency, String message) implements CheckResult {}
 
-    /**
-     * The target failed the check.
-     *
-     * @param latency the time until the failure was detected
-     */
+    /** The target failed the check. {@code latency} is the time until the failure was detected. */
     record Failed(CheckError error, Duration latency, String message) implements CheckResult {}
 
     /**

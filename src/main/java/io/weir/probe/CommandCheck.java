@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** The check {@code :type :command}, which runs a program named in the node's file and passes on exit code 0. */
+/** The check {@code :type :command}. It runs a configured program, and passes if the exit code is 0. */
 record CommandCheck(Map<String, List<String>> commands, ProcessReaper reaper) implements Check {
 
     @Override

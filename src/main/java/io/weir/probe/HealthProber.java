@@ -92,7 +92,7 @@ public final class HealthProber implements AutoCloseable {
         private Optional<CheckResult> last = Optional.empty();
         private CompletableFuture<CheckResult> running = new CompletableFuture<>();
 
-        /** Whether the running check began before a fresh result was requested, so that a pass must be repeated. */
+        /** Whether the running check began before {@link #checkAnew}. If such a check passes, it is repeated. */
         private boolean isOutdated;
 
         WatchedTarget(Probe probe, Status known) {
@@ -174,7 +174,7 @@ public final class HealthProber implements AutoCloseable {
         });
     }
 
-    /** Resets these targets to UNKNOWN and checks them at once. One result then decides, ignoring the thresholds. */
+    /** Resets these targets to UNKNOWN and checks them now. The first result sets the status, without thresholds. */
     public void checkAnew(Set<ProxyTarget> targets) {
         runner.locked(() -> targets.forEach(target -> Optional.ofNullable(watched.get(target))
                 .ifPresent(entry -> {

@@ -29,7 +29,7 @@ final class HostsFile {
     private final Path file;
     private Optional<Version> read = Optional.empty();
 
-    /** Caches only the names that were looked up, because an ad-blocking hosts file has hundreds of thousands. */
+    /** Caches only the names that were looked up, as an ad-blocking hosts file has hundreds of thousands of names. */
     private final Map<String, List<IpAddress>> names = new HashMap<>();
 
     HostsFile(Path file) {

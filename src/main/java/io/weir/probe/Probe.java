@@ -52,7 +52,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
         return new Probe(target, name, check.withCodes(codes));
     }
 
-    /** Returns how the check connects. {@link #behind} attaches the proxy to the list of expected codes for this. */
+    /** Returns how the check connects. Reads the proxy from a note that {@link #behind} put on the expected codes. */
     ClientPath way() {
         List<Proxy> behind = AnnotatedList.note(check.expectedCodes(), List.of());
         Optional<Proxy> proxy = behind.stream().findFirst();

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  */
 public final class ProcessReaper implements AutoCloseable {
 
-    /** Programs that end within this time share one scan of /proc, which is needed as Linux cannot signal a session. */
+    /** Linux cannot signal a whole session, so /proc is scanned. Programs that end within this time share a scan. */
     private static final Duration BATCH_TIME = Duration.ofMillis(200);
 
     /** The position of the session ID in /proc/PID/stat, counted from the first field after the name. */

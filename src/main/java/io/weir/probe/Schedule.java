@@ -20,7 +20,7 @@ import java.util.random.RandomGenerator;
  */
 final class Schedule<K> {
 
-    /** The minimum time between the first runs of new tasks, which limits them to 2,000 per second. */
+    /** The minimum time between the first runs of new tasks. At most 2,000 new tasks start per second. */
     private static final Duration MIN_SPACING = Duration.ofNanos(500_000);
 
     /** The step between the phases of tasks. Its multiples modulo 1 are spread evenly for any number of tasks. */

@@ -24,8 +24,8 @@ record StreamCheck() implements Check {
     }
 
     /**
-     * Checks only that the target accepts connections. Sending a PROXY header requires a complete TCP handshake, and a
-     * MySQL server blocks a host that often connects without logging in. So in that case the check also tries a login.
+     * Checks only that the target accepts connections. If the check sends a PROXY header, it must complete the TCP
+     * handshake. It then also tries a MySQL login, because MySQL blocks a host that often connects without logging in.
      */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.way().header().isEmpty()) {

@@ -41,7 +41,7 @@ final class Tls {
         });
     }
 
-    /** Returns the TLS context for checks that do or do not verify certificates. It is created on first use. */
+    /** Returns a TLS context, which is created on first use. It checks certificates only if {@code verify} is true. */
     synchronized SSLContext context(boolean verify) {
         if (verify) {
             return verifying.get();
@@ -78,7 +78,7 @@ final class Tls {
         return secured;
     }
 
-    /** Sends no SNI for IP addresses, or for names with an underscore, which DNS allows but RFC 6066 does not. */
+    /** Omits SNI for IP addresses and for names with an underscore. DNS allows underscores, but RFC 6066 does not. */
     private static List<SNIServerName> serverNames(String peer) {
         boolean isName = !peer.contains(":") && !peer.matches("(.*\\.)?[0-9]+");
         return isName && peer.indexOf('_') < 0 ? List.of(new SNIHostName(peer)) : List.of();

@@ -56,7 +56,7 @@ public final class AbiCheck {
         return HASH;
     }
 
-    /** Keep this text stable: its hash names the directory in which a new version looks for the pinned maps. */
+    /** Do not change the output format: a new version uses its hash to find the directory of pinned maps. */
     private static Map<String, String> describe(Btf types) {
         Map<String, String> descriptions = new LinkedHashMap<>();
         for (String name : NAMES) {

@@ -82,7 +82,7 @@ public final class NodeAbi {
         }
     }
 
-    /** The MAC address of a remote server that shares a VIP with a server on this host, in direct server return. */
+    /** The MAC address of a remote server in direct server return. Used only if the VIP also has a local server. */
     public static final class ServerMac {
         public static final Layout LAYOUT = Layout.of("server_mac");
         public static final Field VIP = LAYOUT.field("vip");

@@ -8,16 +8,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * The compiled BPF objects.
- *
- * @param elf the content of each object by name, in load order
- */
+/** The compiled BPF objects. {@code elf} holds the content of each object by name, in load order. */
 public record ObjectFiles(Map<String, byte[]> elf) {
 
     public static final List<String> NAMES = List.of("weir_xdp", "weir_tc", "weir_expire", "weir_order", "weir_hello");
 
-    /** The class path folder that contains this build's BPF objects. */
     public static final String SHIPPED = "/bpf";
 
     /** Reads this build's BPF objects from the class path. */

@@ -65,7 +65,7 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** Returns 3/4 of the connection limit. Above it, flows that could be forged (UDP, DSR) are not confirmed. */
+    /** Returns 3/4 of the connection limit. Above this count, flows that could be forged (UDP, DSR) stay half open. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

@@ -43,7 +43,7 @@ public final class Attachments {
     private final AttachmentStatus status;
     private final Map<String, Request> requests = new HashMap<>();
 
-    /** The requested attachment of an interface, and the NIC's properties at that time, to detect later changes. */
+    /** The requested hook of an interface. {@code nic} holds the NIC's properties at the time of the request. */
     private record Request(Image.Hook hook, Nic nic) {}
 
     /**
@@ -120,7 +120,6 @@ public final class Attachments {
         return status.all(indices());
     }
 
-    /** Returns the names of the interfaces to which the data path is attached. */
     public Set<String> names() {
         return status.names();
     }
@@ -249,9 +248,9 @@ public final class Attachments {
     }
 
     /**
-     * Reattaches to each NIC whose properties have changed. After an MTU increase, a driver may drop packets that do
-     * not fit into an XDP buffer, and only reattaching makes it refuse XDP. Conversely, a NIC that refused XDP may now
-     * accept it.
+     * Reattaches the data path to each NIC whose properties have changed. After an MTU increase, a driver may drop
+     * packets that exceed an XDP buffer. Such a driver refuses XDP only at the next attach. Conversely, a NIC that
+     * refused XDP may now accept it.
      *
      * @param beforeDetach called with the interface's name before XDP is detached
      */

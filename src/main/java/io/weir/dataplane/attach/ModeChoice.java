@@ -25,7 +25,7 @@ public final class ModeChoice {
 
     private static final Logger LOG = LoggerFactory.getLogger(ModeChoice.class);
 
-    /** Hypervisor buses on which packets from other virtual machines reach XDP with incomplete checksums. */
+    /** On these hypervisor buses, XDP sees incomplete checksums in packets from other virtual machines. */
     private static final Set<String> SHARED = Set.of("xen", "vmbus");
 
     private ModeChoice() {}

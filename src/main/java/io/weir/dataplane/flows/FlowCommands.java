@@ -98,7 +98,6 @@ public final class FlowCommands implements AutoCloseable {
             }
         }
 
-        /** Sends the commands that were collected so far. */
         public void run() {
             if (subjects.isEmpty()) {
                 return;

@@ -54,7 +54,7 @@ record FlowEndpoints(MemorySegment struct) {
         return Optional.of(Reason.values()[field.getInt(struct)]).filter(reason -> reason != Reason.NONE);
     }
 
-    /** Reads a monotonic timestamp from the struct that begins with this {@code flow_ends}, as wall-clock time. */
+    /** Reads a monotonic timestamp from the enclosing struct, and converts it to wall-clock time. */
     Instant time(Field field) {
         return Instant.now().plusNanos(field.get(struct) - System.nanoTime());
     }

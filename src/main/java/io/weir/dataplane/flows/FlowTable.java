@@ -57,7 +57,7 @@ public final class FlowTable {
     /** @param visitor returns false to stop */
     public void walk(Predicate<TrackedFlow> visitor) {
         try (Reader reader = new Reader()) {
-            // Create the lambda once, outside the loop, because that is slow without the C2 compiler.
+            // Create the lambda outside the loop, because creating a lambda is slow without the C2 compiler.
             Function<TrackedFlow, Boolean> visit = visitor::test;
             walkRecords(
                     maps.apply(MapShape.FLOWS),
@@ -101,7 +101,6 @@ public final class FlowTable {
         return oldest;
     }
 
-    /** Adds the VIPs of all records to a filter. */
     public static void addVips(BpfMap table, VipFilter filter) {
         walkRecords(table, stored -> {
             filter.add(Optional.of(stored.vip().address()));
@@ -129,7 +128,7 @@ public final class FlowTable {
         List<TrackedFlow> found = new ArrayList<>();
         try (Reader reader = new Reader()) {
             FlowLookup lookup = new FlowLookup(maps, reader.arena);
-            // Create the lambdas once, outside the loop, because that is slow without the C2 compiler.
+            // Create the lambdas outside the loop, because creating a lambda is slow without the C2 compiler.
             Function<StoredFlow, Optional<TrackedFlow>> read = reader::read;
             Consumer<TrackedFlow> add = found::add;
             for (Cursor at : positions) {

@@ -50,8 +50,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Returns the number of half-open flows from one proxy to a target, at most a second old. If a scan is needed but
-     * must wait, returns the target's total for all proxies.
+     * Returns the number of half-open flows from one proxy to a target. The number comes from a flow table scan that is
+     * at most a second old. If the rate limit forbids a new scan, returns the target's total for all proxies.
      */
     public long on(int proxy, int target) {
         if (on(target) == 0) {

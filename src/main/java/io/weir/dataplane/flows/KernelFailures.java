@@ -29,7 +29,7 @@ import java.util.function.Predicate;
 /** Reads the reports of failed connections that {@code bpf/flow/failure.h} writes. */
 public final class KernelFailures implements FailureSource, AutoCloseable {
 
-    /** An unfinished handshake is reported after this time, by which the client has retransmitted its SYN. */
+    /** An unfinished handshake is reported after this time. By then, the client has retransmitted its SYN. */
     private static final Duration PENDING_AFTER = Duration.ofMillis(1500);
 
     private final Function<String, BpfMap> maps;
@@ -86,7 +86,7 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
         return found;
     }
 
-    /** Whether the flow is a handshake that counts as failed if it times out, like {@code has_failed()} in C. */
+    /** Whether the flow is a handshake whose timeout would count as a failure. Mirrors {@code has_failed()} in C. */
     private static boolean isWaiting(StoredFlow stored) {
         return (stored.state() == FlowState.SYN_SENT || stored.state() == FlowState.SYN_RECEIVED)
                 && ((stored.get(FlowAbi.Flow.ANSWERED) & FlowAbi.ANSWERED_UNPROVEN) == 0

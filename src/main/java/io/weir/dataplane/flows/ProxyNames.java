@@ -19,7 +19,6 @@ public final class ProxyNames {
         this.current = current;
     }
 
-    /** Returns the number of the proxy with this name, or {@link #UNKNOWN}. */
     int number(String name) {
         refresh();
         return numbers.getOrDefault(name, UNKNOWN);

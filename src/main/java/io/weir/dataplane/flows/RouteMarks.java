@@ -74,7 +74,7 @@ public final class RouteMarks {
         }
     }
 
-    /** Finds a flow in the new table. Also compares the sequence offset, because ports may have been reused. */
+    /** Finds a flow in the new table. Compares the TCP sequence offset too, as a newer flow may have the same ports. */
     private static Optional<StoredFlow> copyOf(StoredFlow flow, FlowLookup table) {
         return table.find(
                 flow.client(), flow.vip(), Protocol.TCP, copy -> copy.splice().equals(flow.splice()));

@@ -31,7 +31,7 @@ public final class ShadowTargets implements AutoCloseable {
     private final TargetTable targets;
     private final LongSupplier nanos;
 
-    /** The targets that no replicated flow uses. The set of used targets could grow without limit from peer data. */
+    /** The targets that no replicated flow uses. Used targets are not stored, as peers could name any number. */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 
     private Optional<Thread> walk = Optional.empty();

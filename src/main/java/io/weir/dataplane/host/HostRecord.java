@@ -33,7 +33,7 @@ public final class HostRecord {
 
     private static final Path DIRECTORY = OwnFiles.RUN.resolve("data-paths");
 
-    /** The file size limit, which is ten times the size of a record with thousands of interfaces. */
+    /** The file size limit. A record with thousands of interfaces needs only a tenth of it. */
     private static final int MAX_BYTES = 16 << 20;
 
     /** Matches a valid interface name. It excludes "/", "." and "..", because names are used in paths. */
@@ -113,7 +113,7 @@ public final class HostRecord {
             throw new DataplaneException(
                     "the data path under " + pinPath + " " + elsewhere.get() + ", or set another :pin-path", 0);
         }
-        // Any recorded namespace is no longer attached, so its entries are obsolete.
+        // The data path is no longer attached in the recorded namespace, so all entries are obsolete.
         entries.clear();
         store();
     }

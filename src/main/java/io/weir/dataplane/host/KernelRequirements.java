@@ -35,7 +35,7 @@ public record KernelRequirements(KernelVersion version, String architecture) {
                 : refusedProgram(refused));
     }
 
-    /** Blames the kernel only if this process has its capabilities: without CAP_PERFMON, every verifier refuses. */
+    /** Blames the kernel only if this process has the needed capabilities, as no program loads without CAP_PERFMON. */
     private Optional<String> refusedProgram(KernelException refused) {
         return refused.program()
                 .filter(_ -> PermissionAdvice.hasCapabilities())

@@ -47,14 +47,14 @@ public final class MapSets {
         return NAME.matcher(PinDirectory.name(directory)).matches();
     }
 
-    /** Returns the directory of maps with this build's ABI that the programs use, or are being switched to. */
+    /** Returns the directory of maps for this build's ABI. During a migration, returns the new directory. */
     public Optional<Path> own() {
         return Optional.of(next())
                 .filter(Files::isDirectory)
                 .or(() -> Optional.of(active()).filter(Files::isDirectory));
     }
 
-    /** Returns the other directories of maps that may have flows: from other ABIs, or an interrupted migration. */
+    /** Returns the other map directories that may hold flows. Other ABIs and interrupted migrations leave them. */
     public List<Path> others() {
         Optional<Path> own = own();
         return sets().stream()

@@ -34,7 +34,7 @@ public final class NextHopNeighbours {
     private final HostRecord record;
     private final Set<NextHop> refused = new HashSet<>();
 
-    /** The next hops that the last call of {@link #keep} kept resolved. Its first call adopts existing entries. */
+    /** The next hops that {@link #keep} last kept resolved. The first call of that method adopts existing entries. */
     private Set<NextHop> kept = Set.of();
 
     private boolean isFirst = true;
@@ -66,7 +66,7 @@ public final class NextHopNeighbours {
         }
     }
 
-    /** Releases all of Weir's neighbour entries, and returns their number. Any running node recreates its own. */
+    /** Releases all of Weir's neighbour entries, and returns the count. A running node recreates those it needs. */
     public static int releaseAll() {
         try (Neighbours table = new Neighbours()) {
             int released = 0;

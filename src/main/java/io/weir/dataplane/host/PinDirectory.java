@@ -45,8 +45,9 @@ public final class PinDirectory {
     }
 
     /**
-     * Creates the directories. A directory that another user owns is refused, because any user can create directories
-     * in a BPF file system. Other users may only list {@code links}, which the script {@code weir-ready} needs.
+     * Creates the directories. Refuses a directory that belongs to another user, because any user can create
+     * directories in a BPF file system. Other users may list only {@code links}, because the script {@code weir-ready}
+     * must read it.
      */
     public void prepare() {
         requireUsable();
@@ -174,10 +175,7 @@ public final class PinDirectory {
         return !Files.isDirectory(pin);
     }
 
-    /**
-     * Whether this user may remove the pin path. A service user may not if root created the pin path in a directory
-     * that only root can write.
-     */
+    /** Whether this user may remove the pin path. A service user cannot if only root may write the parent. */
     private boolean isRemovable() {
         Path parent = root.getParent();
         return parent != null && Files.isWritable(parent);

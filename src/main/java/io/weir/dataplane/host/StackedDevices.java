@@ -29,7 +29,7 @@ public final class StackedDevices {
 
     private final Sysctls sysctls;
 
-    /** The devices whose sysctls were set. They are set only once, so that an operator's later change is kept. */
+    /** The devices whose sysctls were set. Weir sets them only once, so that an operator's later change is kept. */
     private Set<Prepared> prepared = Set.of();
 
     private record Prepared(int index, boolean forwards, boolean ipv6, boolean localnet) {}

@@ -84,8 +84,8 @@ public final class Sysctls {
     }
 
     /**
-     * Returns the original IPv6 sysctl values that other data paths have recorded. Every data path keeps a copy,
-     * because the last one to be detached restores them.
+     * Returns the original IPv6 sysctl values from the records of other data paths. Every data path keeps a copy,
+     * because whichever data path is detached last must restore the values.
      */
     private List<HostRecord.Entry> inherited() {
         return record.others().stream()

@@ -49,7 +49,7 @@ public final class BpfObjects implements AutoCloseable {
 
     private static final String XDP_OBJECT = "weir_xdp";
 
-    /** The BPF objects whose programs are loaded on demand, because verifying is slow and a host needs few of them. */
+    /** The programs of these objects are loaded on demand, as verification is slow and a host needs few of them. */
     private static final Set<String> ON_DEMAND = Set.of(XDP_OBJECT, HELLO_OBJECT);
 
     private static final Map<String, List<String>> PROGRAMS = Map.of(
@@ -209,7 +209,7 @@ public final class BpfObjects implements AutoCloseable {
         return PROGRAMS.getOrDefault(object, List.of());
     }
 
-    /** Creates the maps of a BPF object that do not exist yet. The object's programs are loaded later. */
+    /** Creates any missing maps of a BPF object. The object's programs are loaded later. */
     private void makeMaps(String object) {
         List<Btf.MapDeclaration> declared = declarations.computeIfAbsent(object, _ -> {
             Btf types = Btf.ofObject(Objects.requireNonNull(files.elf().get(object)));

@@ -152,7 +152,6 @@ public final class Counters implements DataPathCounts {
         return sumOfTarget(index, TargetCounters.ACTIVE);
     }
 
-    /** Returns the number of half-open flows to a target. */
     public long halfOpen(int index) {
         return sumOfTarget(index, TargetCounters.HALF_OPEN);
     }
@@ -162,7 +161,6 @@ public final class Counters implements DataPathCounts {
         return sum(map, map.get(index), field, 0);
     }
 
-    /** The open connections of one proxy to a target. */
     public long open(int proxy, int target) {
         BpfMap map = maps.apply(MapShape.CONNECTIONS);
         try (Arena arena = Arena.ofConfined()) {
@@ -327,7 +325,7 @@ public final class Counters implements DataPathCounts {
                 .sum();
     }
 
-    /** Counts the reports of one kind ({@code enum budget_number}) lost to a rate limit or a full ring buffer. */
+    /** Returns how many reports of a kind ({@code enum budget_number}) a rate limit or full ring buffer has dropped. */
     public long omitted(int budget) {
         BpfMap map = maps.apply(MapShape.OMITTED);
         return sum(map, map.get(budget));

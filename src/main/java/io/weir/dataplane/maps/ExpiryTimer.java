@@ -15,7 +15,7 @@ final class ExpiryTimer {
     private static final Set<Integer> TEMPORARY = Set.of(Errno.EAGAIN, Errno.ENOMEM, Errno.EBUSY);
     private static final long FIRST_PAUSE_NANOS = 1_000_000L;
 
-    /** The pause between attempts doubles each time, so all attempts together take two seconds. */
+    /** The maximum number of attempts. The pause doubles each time, so all attempts together take two seconds. */
     static final int ATTEMPTS = 12;
 
     private ExpiryTimer() {}

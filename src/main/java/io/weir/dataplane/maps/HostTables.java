@@ -119,7 +119,7 @@ public final class HostTables {
         return ours.contains(owner.name());
     }
 
-    /** Writes the local MAC addresses. If interfaces share a cache slot, one with Weir's XDP program wins. */
+    /** Writes the local MAC addresses. If interfaces share a cache slot, prefers one that runs Weir's XDP program. */
     private void writeLocalMacs(HostLinks host, Set<String> ours) {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
         long[] slots = new long[NodeAbi.Settings.LOCAL_MACS.count()];

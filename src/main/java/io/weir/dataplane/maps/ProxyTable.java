@@ -36,7 +36,6 @@ final class ProxyTable {
         settings.writeHasProxyOptions(hasAny());
     }
 
-    /** Removes the options of all proxies except the given ones. */
     void retain(Set<Integer> proxies) {
         List.copyOf(written).stream()
                 .filter(proxy -> !proxies.contains(proxy))

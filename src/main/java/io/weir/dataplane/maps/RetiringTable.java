@@ -15,7 +15,7 @@ import java.util.Set;
 /** The map {@code retiring_links}: interfaces that stay attached only for connections of removed listeners. */
 final class RetiringTable {
 
-    /** Each interface has one entry with this proxy number, which is the only entry that the data path reads. */
+    /** Each interface has one entry with this proxy number. The data path reads only these entries. */
     private static final int NO_PROXY = 0;
 
     private final BpfMap map;

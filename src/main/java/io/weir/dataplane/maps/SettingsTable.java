@@ -69,8 +69,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Sets the flow count at which new UDP flows are no longer confirmed. At two thirds of this count, flows that are
-     * idle past their timeout are removed early.
+     * Sets the flow count above which new UDP flows stay half open. When the table reaches two thirds of this count,
+     * the data path starts to remove flows that are idle past their timeout.
      */
     public void writeHighWatermark(int flows) {
         write(NodeAbi.Settings.HIGH_WATERMARK, flows);
@@ -107,7 +107,7 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.EXPIRY_PAUSED_UNTIL, 0);
     }
 
-    /** Returns the tick rate that {@link #begin} stored, in this process or an earlier one. */
+    /** Returns the stored tick rate. This process or an earlier one wrote it in {@link #begin}. */
     public Jiffies jiffies() {
         return new Jiffies((int) Math.max(1, read(NodeAbi.Settings.HZ)));
     }

@@ -53,8 +53,8 @@ final class SniTable {
     }
 
     /**
-     * Defers the cleanup of counters to the next route write. A configuration change removes all its listeners before
-     * their routes, so one cleanup is enough.
+     * Defers the cleanup of counters until a route is next written. A configuration change first removes listeners and
+     * then their routes, so one cleanup covers all the removed listeners.
      */
     void noteListenerGone() {
         mayHaveOrphans = true;

@@ -58,7 +58,7 @@ public final class SourceTable {
         this(maps, () -> IntStream.range(0, FlowAbi.SOURCE_VIP).boxed().collect(Collectors.toSet()));
     }
 
-    /** Returns a caching lookup from number to address. Use it for one scan on one thread: numbers are reused. */
+    /** Returns a cached lookup of addresses by number. Not thread-safe. Use it for one scan, as numbers are reused. */
     public static IntFunction<IpAddress> reader(Function<String, BpfMap> maps) {
         Map<Integer, IpAddress> known = new HashMap<>();
         Function<Integer, IpAddress> read = number ->

@@ -28,7 +28,7 @@ final class Verification implements AutoCloseable {
         }
     }
 
-    /** Waits until loading has finished, because it uses map descriptors that the caller closes next. */
+    /** Waits for the loading thread, because that thread uses map descriptors that the caller closes next. */
     @Override
     public void close() {
         if (loaded.handle((_, failed) -> failed == null).join()) {

@@ -31,7 +31,6 @@ final class EarlierTypes {
         return new DataplaneException("the kernel does not know the type " + what + " of " + map, 0);
     }
 
-    /** Returns the BTF that the kernel keeps for a map. */
     static Btf of(BpfMap map) {
         try {
             return Btf.ofKernel(map.info().btfId());

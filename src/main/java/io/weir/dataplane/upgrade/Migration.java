@@ -207,8 +207,8 @@ final class Migration {
 
     /**
      * Closes the copied flows that have since expired in the old maps. Call this after {@link #complete} has run for
-     * all migrations. It works only if the new table was empty before the copy, so that every flow older than the
-     * switch is a copy.
+     * all migrations. This method acts only if the new table was empty before the copy. Only then is it certain that a
+     * flow from before the program switch is a copy.
      *
      * @param earlier the migrations from all old sets of maps; after an interrupted migration, a flow may be in any set
      * @param switched the time when the first program was switched, in jiffies

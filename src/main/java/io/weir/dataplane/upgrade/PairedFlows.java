@@ -25,7 +25,7 @@ import java.util.function.Consumer;
  */
 final class PairedFlows implements EarlierFlows {
 
-    /** To save a lookup, the reply entry is not read if an established flow had a client packet this recently. */
+    /** If an established flow had a client packet within this time, the lookup of its reply entry is skipped. */
     private static final long BUSY_SECONDS = 10;
 
     private final Map<String, BpfMap> maps;

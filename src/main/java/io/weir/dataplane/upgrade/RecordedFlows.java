@@ -60,7 +60,7 @@ final class RecordedFlows implements EarlierFlows {
         return isCurrentLayout(record) || SECOND_RELEASE.matcher(fields).matches();
     }
 
-    /** Also accepts the third release's layout, which lacks only {@code probes}, an alias of {@code owner}. */
+    /** Accepts this build's layout and the third release's. The latter lacks only the alias field {@code probes}. */
     private static boolean isCurrentLayout(Layout record) {
         Layout current = FlowAbi.Flow.LAYOUT;
         return record.equals(current)

@@ -25,7 +25,7 @@ final class StructCopy {
         return new StructCopy(List.of(new Piece(0, 0, bytes)));
     }
 
-    /** Creates a copier between equal layouts that skips the named fields. */
+    /** Creates a copier for two structs with the same layout. The copier skips the named fields. */
     static StructCopy without(Layout layout, Set<String> skipped) {
         if (layout.fields().stream().noneMatch(field -> skipped.contains(field.name()))) {
             return plain(layout.size());
@@ -53,7 +53,7 @@ final class StructCopy {
         return new StructCopy(pieces);
     }
 
-    /** Whether a field is a little-endian number in both layouts. A byte array counts, as in a 24-bit number. */
+    /** Whether a field is a little-endian number in both layouts. A byte array, such as a 24-bit number, qualifies. */
     private static boolean isResized(Btf.Field old, Field field) {
         return old.struct().isEmpty()
                 && old.count() == 1

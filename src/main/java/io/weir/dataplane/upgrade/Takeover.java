@@ -49,7 +49,7 @@ import java.util.stream.Stream;
  */
 public final class Takeover implements AutoCloseable {
 
-    /** The second pass also copies flows established this long before the first, because clock readings lag. */
+    /** Clock readings lag, so the second copy pass includes flows from this long before the first pass began. */
     private static final int OVERLAP_SECONDS = 2;
 
     private final MapSets sets;

@@ -43,7 +43,7 @@ public final class ConnectionResets {
     private final DataPathCounts counts;
     private Snapshot seen = Snapshot.NONE;
 
-    /** The connection count of each failed or removed target. The table is scanned again only if a count rises. */
+    /** The connection count of each failed or removed target. Only a rising count causes a new flow table scan. */
     private Map<Place, Long> countsAtLastScan = Map.of();
 
     /** The failed targets that were still receiving new connections, because no healthy target was available. */

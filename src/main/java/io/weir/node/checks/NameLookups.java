@@ -103,7 +103,7 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** Sets the host names to refresh to those of these proxies' targets, and caches the source routes' addresses. */
+    /** Sets the host names to refresh from the proxies' targets. Also caches the addresses of source routes. */
     void update(List<ProxyStatus> proxies, Settings settings) {
         watch.setRoom(AddressRoom.of(
                 new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), settings), Heap.LIMIT));
@@ -136,7 +136,7 @@ final class NameLookups implements AutoCloseable {
             results.tell(status);
         }
 
-        /** Reports any known addresses despite the failure, because they may come from the cache file and be new. */
+        /** Reports known addresses even after a failed lookup, as the engine may lack those from the cache file. */
         @Override
         public void failed(NameStatus status) {
             if (!status.isUnresolved()) {

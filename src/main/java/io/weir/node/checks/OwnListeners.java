@@ -14,7 +14,7 @@ import java.util.Optional;
 
 /**
  * Finds health checks that connect to one of this node's own listeners. Packets from this host to its own VIP bypass
- * the data path, so such a check reaches the host itself or nothing.
+ * the data path, so such a check never reaches the listener's targets.
  */
 public final class OwnListeners {
 

@@ -67,9 +67,9 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Sets the targets to check to those of this snapshot.
+     * Takes the targets to check from the snapshot.
      *
-     * @param remembered the targets at current and former addresses of host names, which keep their health status
+     * @param remembered the targets at current and former addresses of host names; these targets keep their status
      */
     synchronized void update(Snapshot snapshot, Settings settings, Set<ProxyTarget> remembered) {
         Map<ProxyTarget, Probe> probes = probes(snapshot.proxies(), settings);
@@ -140,7 +140,7 @@ final class TargetChecks implements AutoCloseable {
         listener.accept(enabledChecks(probes));
     }
 
-    /** Resends the status of targets that were removed and added again between updates, which the engine forgot. */
+    /** Resends any status that the engine lacks. The engine forgets a target that is removed and then added again. */
     private void reportForgotten(CheckResults results) {
         prober.reportAgain(local.keySet().stream()
                 .filter(target -> results.status(target) == HealthTrack.Status.UNKNOWN)
@@ -163,7 +163,6 @@ final class TargetChecks implements AutoCloseable {
                         Map.Entry::getKey, entry -> entry.getValue().check()));
     }
 
-    /** Passes the configured checks to this listener, now and after each change. */
     synchronized void listen(Consumer<Map<ProxyTarget, HealthCheck>> changed) {
         listener = changed;
         changed.accept(enabledChecks(configured));

@@ -96,7 +96,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         }
     }
 
-    /** Returns a message while a starting node waits for its first check results, and always empty afterwards. */
+    /** Returns a message while a starting node waits for its first check results. Returns empty ever after. */
     public Optional<String> firstChecks() {
         if (hasFirstResults) {
             return Optional.empty();
@@ -127,7 +127,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         checks.listen(listener);
     }
 
-    /** Sets the targets that peers check. They keep their status. Any target that peers drop is checked at once. */
+    /** Sets the targets that peers check, and keeps their status. If peers drop a target, this node checks it now. */
     @Override
     public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
         checks.setCheckedByPeers(targets);
@@ -172,7 +172,6 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return names.unresolved(hosts);
     }
 
-    /** Whether the last lookup of a name found addresses; empty if no target has the name. */
     public Optional<Boolean> isResolved(String host) {
         return names.isResolved(host);
     }

@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Finds targets that clients can reach directly on every port, because Weir enables IP forwarding. If the firewall's
- * effect is unknown, the warning either says so or is omitted.
+ * Finds targets that clients can reach directly on every port. This is possible because Weir enables IP forwarding. If
+ * the firewall's effect is unknown, this class either says so in its warning or gives no warning.
  */
 public final class ExposedTargets {
 
@@ -81,11 +81,7 @@ public final class ExposedTargets {
         }
     }
 
-    /**
-     * Returns a warning if any target is exposed.
-     *
-     * @param paths the interface that leads to each target that is on another host
-     */
+    /** Returns a warning if any target is exposed. {@code paths} has the outgoing interface of each remote target. */
     public Optional<String> of(List<Service> services, Map<Endpoint, String> paths) {
         Set<String> from = new TreeSet<>();
         Set<IpAddress> exposed = new TreeSet<>();

@@ -85,7 +85,7 @@ final class Firewall {
         return new Firewall(new ObjectMapper().readTree(json));
     }
 
-    /** Whether the table may be disabled. Some versions of nft misname the flag "dormant", so unknown flags count. */
+    /** Whether the table may be disabled. Any unknown flag counts as "dormant", as some nft versions misname it. */
     private static boolean mayBeDormant(JsonNode table) {
         return !table.path("flags").toString().matches("(owner|persist|[\\[\\]\", ])*");
     }

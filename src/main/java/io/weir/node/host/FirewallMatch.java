@@ -25,7 +25,6 @@ enum FirewallMatch {
         return this == YES ? NO : this == NO ? YES : MAYBE;
     }
 
-    /** Evaluates a {@code match} statement. */
     static FirewallMatch of(JsonNode match, FirewallPacket packet) {
         FirewallMatch equal = equal(match.path("left"), match.path("right"), packet);
         return switch (match.path("op").asText()) {

@@ -49,7 +49,6 @@ record FirewallPacket(
         };
     }
 
-    /** Whether the packet has a header of this protocol. */
     boolean has(String header) {
         return switch (header) {
             case "ip" -> family == Family.V4;

@@ -74,7 +74,7 @@ final class FirewallWalk {
         return mayStopPacket(rule) ? Optional.of(Outcome.UNSURE) : Optional.empty();
     }
 
-    /** Whether a rule without a verdict may still stop the packet, as an iptables extension or a redirect can. */
+    /** Whether a rule without a verdict may still stop the packet. Examples are iptables extensions and redirects. */
     private boolean mayStopPacket(JsonNode rule) {
         JsonNode last = rule.path("expr").path(rule.path("expr").size() - 1);
         return wanted == Outcome.ACCEPTED
@@ -105,8 +105,8 @@ final class FirewallWalk {
     }
 
     /**
-     * Applies a rule's verdict. If it is unknown whether the rule matches, but its verdict is the outcome to prove,
-     * evaluation continues: the outcome is certain if the later rules lead to it too.
+     * Applies a rule's verdict. It may be unknown whether the rule matches. If such a rule leads to the {@code wanted}
+     * outcome, evaluation continues, because that outcome is certain only if the later rules lead to it too.
      */
     private Optional<Outcome> decided(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

@@ -135,7 +135,6 @@ public final class HeldVips {
         }
     }
 
-    /** The configuration file of a keepalived process. */
     public static KeepalivedFile fileOf(ProcessHandle keepalived) {
         Path named = KeepalivedFile.namedBy(
                 keepalived.info().arguments().map(List::of).orElse(List.of()));

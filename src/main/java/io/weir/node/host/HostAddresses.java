@@ -84,7 +84,6 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
         return Optional.ofNullable(ethernet.get(address));
     }
 
-    /** Returns an Ethernet interface whose subnet contains the address. */
     Optional<String> linkOf(IpAddress address) {
         return networks.stream()
                 .filter(network -> network.contains(address))
@@ -93,7 +92,6 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
                 .flatMap(this::answering);
     }
 
-    /** Whether the address is in the network of one of this host's Ethernet interfaces. */
     public boolean isOnLink(IpAddress address) {
         return networks.stream().anyMatch(network -> network.contains(address));
     }

@@ -115,7 +115,7 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Returns the interface on which each target's replies arrive, which is lo for a target on this host. Targets on
+     * Returns the interface on which each target's replies arrive. For a target on this host, that is lo. Targets on
      * loopback addresses are omitted, because no peer can have a connection to them.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {

@@ -44,7 +44,7 @@ public final class Obstacles {
         return new Obstacles(Firewall.ofThisHost(), HostAddresses.held(), Forwarding.ofThisHost());
     }
 
-    /** Returns the check that finds targets which this host's firewall leaves directly reachable by clients. */
+    /** Returns a check for targets that clients can reach directly through this host's firewall. */
     public ExposedTargets exposedTargets() {
         return ExposedTargets.behind(firewall);
     }
@@ -123,7 +123,7 @@ public final class Obstacles {
                         Optional.of(target.orPort(listen.port()).port())));
     }
 
-    /** Describes a target's replies. conntrack classifies TCP replies as invalid, because it never saw the request. */
+    /** Describes a target's replies. conntrack never sees the requests, so it classifies TCP replies as invalid. */
     private static Need replying(String by, Listen listen, String to, Endpoint target) {
         return new Need(
                 "the replies of the target " + target + ", which the data path does not take on " + by,

@@ -55,7 +55,7 @@ public final class PinLock implements AutoCloseable {
         }
     }
 
-    /** Checks the pin path's owner before following symlinks, which any user can create in a BPF file system. */
+    /** Checks the pin path's owner before symlinks are followed. Any user can create symlinks in a BPF file system. */
     private static void requireOwn(Path pinPath) {
         try {
             OwnFiles.close(pinPath);

@@ -41,11 +41,7 @@ public final class PinOwnership {
         return !isNew;
     }
 
-    /**
-     * Releases the pin path.
-     *
-     * @param detach whether to remove the data path; otherwise it keeps forwarding
-     */
+    /** Releases the pin path. If {@code detach} is true, removes the data path; otherwise it keeps forwarding. */
     public void release(boolean detach) {
         try {
             if (detach && Files.exists(path)) {

@@ -26,8 +26,8 @@ public final class ReadyFile implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     /**
-     * The poll interval until the first sync with the peers ends. It is short because the host cannot take over before
-     * the end is noticed, and no event signals it.
+     * The poll interval during the first sync with the peers. No event signals the end of the sync. The interval is
+     * short because the host cannot take a VIP until a poll has noticed that the sync has ended.
      */
     private static final Duration SYNC_POLL_INTERVAL = Duration.ofMillis(50);
 
@@ -68,9 +68,9 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     /**
-     * Removes the ready file if no data path is attached. The file may be left from a node without proxies, such as the
-     * one that the package starts, which is ready without syncing with peers. Call this before attaching the data path,
-     * because {@code weir-ready} reports readiness as soon as the BPF links and this file exist.
+     * Removes the ready file if no data path is attached. A node without proxies is ready without a sync, and may have
+     * left the file behind; the package starts such a node. Call this before attaching the data path, because {@code
+     * weir-ready} reports readiness as soon as the BPF links and this file exist.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {

@@ -15,9 +15,9 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Finds the MAC addresses of the remote servers of a VIP that also has a server on this host, in direct server return
- * without a tunnel. The data path needs them because a frame for the VIP from such an address has already been
- * balanced. {@link NextHopWatch} keeps these neighbours resolved.
+ * Finds the MAC addresses of remote servers for direct server return without a tunnel. They matter only if the VIP also
+ * has a server on this host. A frame from one of these addresses has already been balanced, so the data path must not
+ * balance it again. {@link NextHopWatch} keeps these neighbours resolved.
  */
 public final class ServerMacs {
 
@@ -25,7 +25,7 @@ public final class ServerMacs {
 
     private final Consumer<Map<IpAddress, List<byte[]>>> dataplane;
 
-    /** The last known MAC addresses. Entries of down servers are kept, as they may return while Weir is stopped. */
+    /** The last known MAC addresses. A failed server keeps its entry, as it may recover while Weir is stopped. */
     private final Map<IpAddress, byte[]> known = new HashMap<>();
 
     public ServerMacs(Consumer<Map<IpAddress, List<byte[]>>> dataplane) {

@@ -52,8 +52,8 @@ record SourceObstacles(
     }
 
     /**
-     * Reports if this host uses the VIP as its source address towards direct server return targets. Such a target has
-     * the VIP itself, so it cannot reply to that address, and drops the packets as spoofed.
+     * Reports a problem if this host uses the VIP as its source address to reach a target. In direct server return, the
+     * target also has the VIP. It therefore drops the packets as spoofed, and could not reply to them.
      */
     private Stream<String> reachedFromVip(Proxy proxy, Set<Endpoint> targets) {
         return proxy.listen().address().stream()
@@ -77,7 +77,10 @@ record SourceObstacles(
                         + ", which is no address of this host: add it, or take it out of :source-addresses");
     }
 
-    /** Finds off-link targets in direct server return by MAC. A router would send their packets back to the VIP. */
+    /**
+     * Finds targets behind a router, which direct server return cannot reach by rewriting the MAC address. The router
+     * would send their packets back to the VIP.
+     */
     private Stream<String> offLink(Proxy proxy, Set<Endpoint> targets) {
         return targets.stream()
                 .filter(target -> proxy.directReturn().equals(Optional.of(DirectReturn.BY_MAC))

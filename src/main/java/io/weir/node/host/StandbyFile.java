@@ -28,7 +28,7 @@ public record StandbyFile(Path path, Path untilReboot) {
         OwnFiles.replace(untilReboot, "", OwnFiles.FOR_ALL);
     }
 
-    /** Creates or removes the file, and syncs the directory before returning, because a reboot may follow at once. */
+    /** Creates or removes the file. Syncs the directory before returning, because a reboot may follow at once. */
     public void set(boolean standby) throws IOException {
         if (!standby && Files.exists(untilReboot)) {
             OwnFiles.remove(untilReboot);

@@ -52,7 +52,7 @@ public final class VipFile implements AutoCloseable {
         file.update(lines, "new VIPs do not reach keepalived");
     }
 
-    /** Builds the lines. Ignores /32 and /128 subnets, which only the master has, so that both nodes agree. */
+    /** Ignores /32 and /128 subnets, because only the master has them and both nodes must build the same lines. */
     private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
         host.networks()
                 .removeIf(network ->

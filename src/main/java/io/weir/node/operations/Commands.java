@@ -16,7 +16,7 @@ import java.util.concurrent.ExecutionException;
  */
 record Commands(Engine engine, Runnable store) {
 
-    /** Executes a command and stores the state before it returns, so that the change survives a crash. */
+    /** Executes a command, and then waits until the state is stored, so that the change survives a crash. */
     Snapshot executeAndStore(Event.Command command) {
         Snapshot done = execute(command);
         store.run();

@@ -110,7 +110,7 @@ final class ConnectionPages {
         /** The key of the last connection that was looked up. */
         private Optional<Cursor> reached;
 
-        /** The key of the next page's first connection, which was read to find out whether a next page exists. */
+        /** The key of the next page's first connection. It is read ahead to find out whether a next page exists. */
         private final List<Cursor> beyond = new ArrayList<>();
 
         Listing(ConnectionFilter filter, Optional<Cursor> after, int capacity) {

@@ -46,7 +46,6 @@ public interface Probes {
         return Optional.empty();
     }
 
-    /** Subscribes to the results of DNS lookups. */
     default Subscription<NameStatus> subscribe(int capacity) {
         return new Feed<NameStatus>().subscribe(capacity);
     }

@@ -104,7 +104,6 @@ final class SortedCursors implements AutoCloseable {
         return size == 0;
     }
 
-    /** Whether all added cursors were kept. */
     boolean isComplete() {
         return bound.isEmpty();
     }

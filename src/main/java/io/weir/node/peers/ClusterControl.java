@@ -107,7 +107,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Lists the live peers last, so that a peer that has just died is neither waited for nor counted as in sync. */
+    /** Reads the sync state before the list of live peers, so that a peer that dies in between is left out. */
     private SyncResult syncResult(Set<NodeId> asked) {
         Set<NodeId> undrawn = service.facts().undrawn();
         ReplicationStatus flows = service.replication();

@@ -143,7 +143,10 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
-    /** Reports this host's addresses to flow replication, which takes over idle connections when their VIP arrives. */
+    /**
+     * Passes this host's addresses to flow replication. When the host gains a VIP, replication takes over the idle
+     * connections to that VIP.
+     */
     public synchronized void networkChanged() {
         flows.ifPresent(thread -> thread.addresses(HostAddresses.read().ethernet().keySet().stream()
                 .filter(address -> !address.isLinkLocal())
@@ -233,7 +236,6 @@ public final class ClusterService implements AutoCloseable {
         revisions = unfetched;
     }
 
-    /** Joins the cluster. */
     public void start(Engine engine, TargetProbes probes) {
         facts.start(membership, engine, probes);
         probes.shareChecks(facts::checks);
@@ -241,7 +243,10 @@ public final class ClusterService implements AutoCloseable {
         membership.start();
     }
 
-    /** Waits for a configuration change, and then requests the peers' flows whose target or proxy was unknown. */
+    /**
+     * Waits for a configuration change. If the targets or proxies have changed, asks the peers again for the flows that
+     * referred to an unknown target or proxy.
+     */
     private void awaitConfiguration(Engine engine, ReplicationThread replication) throws InterruptedException {
         Snapshot before = seen;
         seen = engine.awaitAfter(before.generation(), Duration.ofSeconds(1));
@@ -313,7 +318,6 @@ public final class ClusterService implements AutoCloseable {
         });
     }
 
-    /** Leaves the cluster. */
     @Override
     public void close() {
         if (closed.compareAndSet(false, true)) {

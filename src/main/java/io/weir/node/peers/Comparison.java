@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Compares this node's configuration with its peers'. Sends a hash every second, and the text on request. */
+/** Compares this node's configuration with each peer's. Nodes send a hash every second, and the text on request. */
 final class Comparison implements AutoCloseable {
 
     private static final long TIMEOUT_SECONDS = 10;

@@ -20,12 +20,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The allow and deny lists whose files on this node differ from the active lists. A list's file is needed only on the
- * node where it is maintained, so a reload on another node ignores a stale copy. A missing file never stops a reload,
+ * The allow and deny lists whose files on this node differ from the active lists. Only the node on which the operator
+ * edits a list needs the list's file, so other nodes ignore their stale copies. A missing file never stops a reload,
  * because a replaced or restored host has the list only in its stored configuration revisions.
  *
  * @param changed the new content, by file
- * @param ignored a warning for each file that differs but is not used, or that this node loaded and is now missing
+ * @param ignored a warning for each changed file that is ignored, and for each loaded file that has disappeared
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Makes a starting node wait while its peers hold replicas of an absent node's connections (orphans) that the starting
- * node has not received. The peers are polled in the background. Not thread-safe.
+ * Makes a starting node wait until it has received all orphans. An orphan is a connection whose owner node is absent,
+ * and of which a peer holds a replica. The peers are polled in the background. Not thread-safe.
  */
 final class OrphanWait {
 

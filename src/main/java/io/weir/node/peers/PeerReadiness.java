@@ -45,8 +45,8 @@ record PeerReadiness(Map<NodeId, Standing> standings) {
     }
 
     /**
-     * Finds a peer that holds replicas of a dead or restarting node's connections, if this node lacks them. This node
-     * receives those connections only when the absent node returns, or when the other nodes have taken them over.
+     * Finds a peer with replicated connections that this node lacks and whose owner is dead or restarting. This node
+     * receives those connections only when their owner returns, or when the other nodes have taken them over.
      */
     Optional<NodeId> holderOfOrphans(NodeId self, ReplicationStatus flows) {
         Set<Integer> known = new HashSet<>(Set.of(Standing.mark(self)));

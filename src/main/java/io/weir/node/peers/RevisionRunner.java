@@ -46,7 +46,7 @@ final class RevisionRunner implements Runner {
     private final RevisionFiles files;
     private Optional<Revision> running;
 
-    /** The host names that a rollback brought back. They may stay unresolved, so that DNS cannot block a rollback. */
+    /** The host names that a rollback restored. They may stay unresolved, so that DNS cannot block a rollback. */
     private Set<String> optionalHosts;
 
     private Optional<Checked> checked = Optional.empty();
@@ -68,7 +68,10 @@ final class RevisionRunner implements Runner {
         running.ifPresent(revision -> record(revision, start.desired()));
     }
 
-    /** Saves what the next start needs: the revision, its unresolved host names, and the lists it has no copy of. */
+    /**
+     * Saves the revision and its unresolved host names for the next start. Also saves each allow or deny list that the
+     * revision does not contain.
+     */
     private void record(Revision revision, Desired desired) {
         Map<Path, Prefixes> unstored = StoredList.usedBy(desired);
         unstored.keySet().removeAll(StoredList.in(revision.text(), "").keySet());

@@ -173,7 +173,10 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    /** Returns the default rollback target. Throws after an automatic rollback, or the bad change would return. */
+    /**
+     * Returns the default revision to roll back to. Throws if the last change was an automatic rollback, because
+     * undoing that rollback would restore the bad change.
+     */
     private Header previous() {
         List<Header> chain = view.history().chain();
         if (!chain.isEmpty()
@@ -334,7 +337,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 true);
     }
 
-    /** Rolls all nodes back to the parent, restarting its confirmation timer if it has one. Always throws. */
+    /** Rolls all nodes back to the parent revision, and restarts that revision's confirmation timer. Always throws. */
     private void revert(Header failed, Header parent, String failures) {
         try {
             Author.as(AUTOMATIC, () -> rollback(Optional.of(parent.id()), false, parent.confirmSeconds()));
@@ -375,7 +378,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         runner.runWith(own);
     }
 
-    /** Returns why this node must not take the VIPs: it has no revision, or cannot run one that a peer runs. */
+    /** Returns why this node must not take the VIPs: it has no revision, or it cannot run a peer's revision. */
     public Optional<String> yields() {
         Agreement.View seen = view;
         return seen.running().isEmpty()

@@ -41,8 +41,8 @@ record RevisionTexts(RevisionRunner runner, String self) {
     }
 
     /**
-     * Decodes a list to check it now. Nodes skip decoding a list whose checksum matches the active list, so they would
-     * notice damage only at their next start.
+     * Decodes a list to detect damage now. A node does not decode a list that has the same checksum as its active list,
+     * so the node would notice the damage only at its next start.
      */
     private static void requireIntact(StoredList list, String name) {
         try {

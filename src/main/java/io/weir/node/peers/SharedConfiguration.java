@@ -119,7 +119,7 @@ public final class SharedConfiguration implements AutoCloseable {
         return revisions;
     }
 
-    /** Returns how each live peer's configuration differs, by peer name. Empty if a peer does not respond. */
+    /** Returns the configuration differences of each live peer, by name. A peer that does not respond maps to empty. */
     public Map<String, Optional<List<Change>>> differences() {
         Map<String, Optional<List<Change>>> found = new TreeMap<>();
         membership.ifPresent(members -> members.present().stream()

@@ -120,8 +120,8 @@ public record StoredRevisions(
     }
 
     /**
-     * Refuses to start with a revision older than the last one that ran, which the {@link RunRecord} names. If that
-     * record is missing, any damaged revision file is assumed to be the last one. If the record is damaged, it still
+     * Refuses to start with an older revision than the one that ran last. The {@link RunRecord} names that revision. If
+     * the record is missing, any damaged revision file is assumed to be the one that ran last. A damaged record still
      * proves that the node has had a revision.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {

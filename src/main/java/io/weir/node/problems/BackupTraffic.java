@@ -65,8 +65,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs that other nodes hold, by proxy number. An off-link VIP is reached through a VRRP address, so it
-     * is treated as this node's VIP while the node is the master of any instance.
+     * Returns the VIPs that other nodes hold, by proxy number. Routers reach an off-link VIP through a VRRP address.
+     * Such a VIP therefore counts as local while this node is the master of any VRRP instance.
      */
     private static Map<Integer, IpAddress> foreignVips(
             Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {

@@ -42,8 +42,8 @@ public final class ForwardingOff {
     }
 
     /**
-     * Returns the reason if no client at all could be served at the last poll. The node gives up its VIPs only in that
-     * case. Whatever disabled forwarding may do the same on the peer, and partial service is better than no master.
+     * Returns a reason if the last poll found that this host can serve no client. The node gives up its VIPs only in
+     * that case, because forwarding may be disabled on the peer too, and partial service is better than none.
      */
     public Optional<String> standstill() {
         return standstill;

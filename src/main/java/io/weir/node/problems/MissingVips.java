@@ -40,7 +40,7 @@ public final class MissingVips {
     private final VipOwnerRecord stored;
     private final Map<IpAddress, Holding> held;
 
-    /** Whether a VRRP daemon has ever run. Never reset, because a stopped keepalived explains missing VIPs. */
+    /** Whether a VRRP daemon was ever seen. This stays true if keepalived stops, as that explains missing VIPs. */
     private boolean hasSeenVrrp;
 
     private boolean areRolesStale;

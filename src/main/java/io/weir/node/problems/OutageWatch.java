@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls each detector of problems (outages) once a second. An outage begins when its detector has reported it for the
- * delay {@link Kind#patience}, and ends when the detector stops reporting it. Both events are logged.
+ * Polls each problem detector once a second. A problem becomes an outage when it has lasted for {@link Kind#patience}.
+ * The outage ends when the detector stops reporting the problem. Both events are logged.
  */
 public final class OutageWatch implements AutoCloseable {
 
@@ -60,7 +60,6 @@ public final class OutageWatch implements AutoCloseable {
                         .toList());
     }
 
-    /** Sets the consumer that receives the current problems after each poll. */
     public synchronized void afterLook(Consumer<List<Outage>> consumer) {
         listener = consumer;
     }

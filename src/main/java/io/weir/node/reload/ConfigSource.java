@@ -49,7 +49,7 @@ public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> 
                         : wanted);
     }
 
-    /** Refuses a pipe as the file, because reading it could block forever and hold up every later reload. */
+    /** Refuses special files such as pipes, because a read could block forever and delay every later reload. */
     private void requireRegular() {
         if (Files.exists(file) && !Files.isRegularFile(file) && !Files.isDirectory(file)) {
             throw new ConfigException(

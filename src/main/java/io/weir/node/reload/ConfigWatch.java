@@ -13,9 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Reports when the content of the configuration file changes: the file is written and closed, is replaced by a rename,
- * or a symlink or directory on its path is replaced. Editors and orchestrators make such a change in several steps, but
- * it is reported only once, when the content is complete.
+ * Reports changes to the content of the configuration file. It notices when a writer closes the file, when a rename
+ * replaces it, and when a symlink or directory on its path is replaced. Editors and orchestrators change a file in
+ * several steps. This class reports the change only once, when the content is complete.
  */
 public final class ConfigWatch implements AutoCloseable {
 

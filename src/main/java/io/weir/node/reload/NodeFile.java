@@ -42,7 +42,7 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         }
     }
 
-    /** Reads the file without its lists. Returns empty if it has errors, or is a pipe that cannot be read again. */
+    /** Reads the file without its allow and deny lists. Returns empty if the file has errors or is not regular. */
     private static Optional<ConfigFile> withoutLists(Path file) {
         try {
             return Optional.of(file)

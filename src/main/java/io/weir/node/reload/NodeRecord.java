@@ -70,7 +70,10 @@ public final class NodeRecord {
         return Optional.ofNullable(values.getProperty(name)).map(Path::of);
     }
 
-    /** Finds the running node that uses a configuration file. Falls back to the valid parts of that file. */
+    /**
+     * Finds the running node that uses a configuration file. If none is found, takes the location from the valid parts
+     * of the file.
+     */
     public static Optional<NodeLocation> find(Path source) {
         Optional<NodeLocation> written = DamagedFile.location(source);
         Optional<String> key = written.flatMap(node -> node.adminApi().apiKey());

@@ -31,7 +31,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** A refusal within this time may be a conflict with another node's change, and is retried. Later ones are not. */
+    /** A change is retried only if it was refused within this time, which suggests a conflict with another node. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;

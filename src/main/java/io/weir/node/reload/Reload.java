@@ -35,7 +35,6 @@ public final class Reload {
 
     private static final Logger LOG = LoggerFactory.getLogger(Reload.class);
 
-    /** The maximum number of changes that the log lists individually. */
     private static final int MAX_LISTED = 50;
 
     private final Operations operations;

@@ -24,7 +24,7 @@ public final class ReloadForecast {
 
     private ReloadForecast() {}
 
-    /** Returns a message for each refused edit; none if no node uses the file or its records are unreadable. */
+    /** Lists the edits that a reload would refuse. Empty if no node uses the file, or its records are unreadable. */
     public static List<String> refusals(Path file) {
         try {
             return Optional.of(file)

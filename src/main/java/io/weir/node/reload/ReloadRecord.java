@@ -21,11 +21,7 @@ public final class ReloadRecord {
     private final Path file;
     private long number;
 
-    /**
-     * The content of the file.
-     *
-     * @param result the result; empty while the reload runs
-     */
+    /** The content of the file. {@code result} is empty while the reload runs. */
     public record Entry(long number, Optional<Result> result, List<String> lines) {
 
         public List<Change> changes() {
@@ -93,10 +89,7 @@ public final class ReloadRecord {
         return record.resolveSibling(record.getFileName() + ".edn");
     }
 
-    /**
-     * Saves the content of the configuration file if revisions are enabled, because it then differs from the running
-     * configuration.
-     */
+    /** Saves the file's content if revisions are enabled, because the running configuration then differs from it. */
     public void recordOwnFile(Desired content) {
         if (content.settings().revisions()) {
             write(ownFile(file), List.of(ConfigText.compact(content)));

@@ -15,7 +15,7 @@ public final class ReloadSignal {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_MS = 10;
 
-    /** Matches if a process ignores SIGHUP, the lowest bit of SigIgn. A JVM that inherits this never handles it. */
+    /** Matches if a process ignores SIGHUP (the lowest bit of SigIgn). A JVM started that way cannot handle SIGHUP. */
     private static final Pattern IGNORES_HANG_UP = Pattern.compile("SigIgn:.*[13579bdf]");
 
     private static final Pattern STOPPED = Pattern.compile("State:\\s+T .*");
@@ -60,7 +60,6 @@ public final class ReloadSignal {
                 + ") has not reported the result of the reload within " + TIMEOUT.toSeconds() + " s: see its log");
     }
 
-    /** Whether any line of /proc/PID/status matches the pattern. */
     private static boolean hasStatus(long pid, Pattern line) {
         return KernelFile.lines("/proc/" + pid + "/status").stream().anyMatch(line.asMatchPredicate());
     }

@@ -16,7 +16,7 @@ import java.util.Optional;
 /** The configuration of a running node, as another process reads it. Secrets may be replaced by a placeholder. */
 public record RunningConfig(Desired desired, boolean showsSecrets) {
 
-    /** Replaces the secrets that the admin API hides, so that the configuration can still be parsed. */
+    /** The placeholder for secrets that the admin API hides. The configuration cannot be parsed without a value. */
     private static final String NOT_SHOWN = "not-shown-by-the-admin-api";
 
     public static RunningConfig fromAdminApi(Map<?, ?> tree) {

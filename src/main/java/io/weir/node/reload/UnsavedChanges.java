@@ -36,7 +36,7 @@ public final class UnsavedChanges {
         isReloading = now;
     }
 
-    /** Returns how the file differs from the running configuration; empty without a file, or with revisions. */
+    /** Returns how the file differs from the running configuration. Empty if there is no file or revisions are on. */
     public synchronized Optional<List<Change>> toFile() {
         Desired present = running.get();
         if (!isReloading && file.isPresent() && !compared.equals(Optional.of(present))) {

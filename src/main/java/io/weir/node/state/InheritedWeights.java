@@ -101,8 +101,8 @@ final class InheritedWeights {
     }
 
     /**
-     * Marks the targets that have Maglev slots as healthy. Returns the targets that have no slots for a reason that the
-     * stored state does not show.
+     * Marks each target that has Maglev slots as healthy. Returns the targets without slots, unless the stored state
+     * already explains why they have none.
      */
     private static Map<ProxyTarget, Probe> takenOut(
             Image image, Desired desired, Function<String, List<IpAddress>> addresses, StoredState state, long now) {

@@ -42,8 +42,7 @@ final class StateFile {
 
         /**
          * Whether a state file with this header belongs to the same load balancer. If the data path disappeared without
-         * a reboot, it was detached on purpose, and the state applies only if the configuration file's path is the
-         * same.
+         * a reboot, the operator detached it. The state then applies only if the configuration file has the same path.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());

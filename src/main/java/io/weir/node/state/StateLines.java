@@ -170,7 +170,7 @@ record StateLines(long offset, long started) {
         };
     }
 
-    /** Parses a circuit breaker. A half-open breaker restarts its trial, as no results were counted meanwhile. */
+    /** Parses a circuit breaker. A half-open breaker restarts its trial, as the stopped process counted no results. */
     private Circuit circuit(Words words) {
         long since = time(words);
         long usual = words.number();

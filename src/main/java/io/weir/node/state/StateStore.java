@@ -127,7 +127,8 @@ public final class StateStore implements AutoCloseable {
         engine.tell(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
         if (!wasKept) {
-            // Create the file now. If this process died first, the next would assume a version without state files.
+            // Create the file now. If it were missing after a crash, the next process would conclude that the data path
+            // comes from a version without state files.
             observations.write(state);
         }
     }

@@ -39,7 +39,6 @@ record StoredState(
         Map<ProxyTarget, HealthStatus> health,
         Map<ProxyTarget, Long> backSince) {
 
-    /** Returns an empty state with mutable collections. */
     static StoredState empty() {
         return new StoredState(
                 new TreeMap<>(),

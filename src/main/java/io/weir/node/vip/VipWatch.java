@@ -39,7 +39,7 @@ public final class VipWatch implements AutoCloseable {
     /** Infers the VRRP roles when keepalived's reports are not available. */
     public interface Inference {
 
-        /** Returns the known roles of the VRRP instances that use this FIFO; empty if no VRRP daemon runs. */
+        /** Returns the known role of each VRRP instance that uses this FIFO; empty if no VRRP daemon runs. */
         Optional<Map<String, Told>> roles(Path fifo);
     }
 
