@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
-/** Hides a configuration's secrets from admin API callers, and restores them in the configurations that they send. */
+/** Hides a configuration's secrets from admin API callers, and restores them when a caller sends it back. */
 public final class HiddenSecrets {
 
     private static final String KEY = "api-key";

@@ -79,7 +79,7 @@ public record ManagedNode(
         return operations.status().settings().orElse(Settings.DEFAULT);
     }
 
-    /** Finds a proxy, or throws. Handlers call this first, so that an unknown proxy is reported before body errors. */
+    /** Finds a proxy, or throws. Handlers call this first, to report an unknown proxy before any error in the body. */
     public ProxyStatus proxy(String name) {
         return operations.proxies().find(name).orElseThrow(() -> RefusedException.unknownProxy(name));
     }
@@ -87,18 +87,16 @@ public record ManagedNode(
     /** Changes one target's weight atomically, so that concurrent changes to other targets are not lost. */
     @FunctionalInterface
     public interface Weights {
-        /**
-         * Sets a target's weight in the source route or SNI route that is given, or else in the proxy's default group.
-         */
+        /** Sets a target's weight in the given source route or SNI route, or else in the proxy's default group. */
         void set(String proxy, Optional<Source> source, Optional<String> hostname, String target, int weight);
     }
 
-    /** Takes the node out of service, and back in. A node in standby holds no VIP, even after a reboot. */
+    /** Takes the node out of service, or returns it to service. A node in standby holds no VIP, even after a reboot. */
     public interface Standby {
 
         boolean isOn();
 
-        /** Whether standby will end at the next reboot, because it was forced and could not be saved to disk. */
+        /** Whether the next reboot will end standby. This happens if a forced standby could not be saved to disk. */
         boolean endsWithReboot();
 
         /**

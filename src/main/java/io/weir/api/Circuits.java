@@ -14,7 +14,6 @@ import java.util.Optional;
  */
 public interface Circuits {
 
-    /** The circuits of all targets of all proxies. */
     List<CircuitReport> list();
 
     /** The circuits of one target in all proxies. */

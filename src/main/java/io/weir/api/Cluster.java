@@ -15,7 +15,6 @@ import java.util.TreeSet;
  */
 public interface Cluster {
 
-    /** The implementation for a node that is not in a cluster. */
     Cluster NONE = new NoCluster();
 
     /** Returns the current state of the cluster without blocking. */
@@ -26,7 +25,7 @@ public interface Cluster {
         return status().behind();
     }
 
-    /** A node's display name. This is its configured ID, or else its host name, plus its ID if that is not unique. */
+    /** A node's display name: its configured ID, or else its host name. A duplicate host name is followed by the ID. */
     default String nameOf(NodeId node) {
         return node.name();
     }
@@ -73,8 +72,7 @@ public interface Cluster {
     /**
      * Sets a target's health, circuit or drain state on all nodes, including this one. For health, the latest call
      * wins. A drain lasts until it is undone. Throws RefusedException (NOT_NOW) if there is no cluster, if the cluster
-     * does not share this kind of state, or if this node already stores too many states of targets that it does not
-     * have.
+     * does not share this kind of state, or if this node already stores too many states for unconfigured targets.
      */
     void broadcast(Decision decision);
 

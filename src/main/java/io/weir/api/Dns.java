@@ -9,7 +9,6 @@ import java.util.concurrent.CompletionStage;
 /** DNS resolution of targets' host names. If a lookup fails, the previous addresses are kept. */
 public interface Dns {
 
-    /** Returns the DNS status of all targets' host names. */
     List<NameStatus> list();
 
     /** Returns the DNS status of one proxy's targets. Throws RefusedException (UNKNOWN_PROXY). */

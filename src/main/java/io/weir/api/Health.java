@@ -13,7 +13,6 @@ import java.util.concurrent.CompletionStage;
 /** Reads and overrides the health of targets. {@link Proxies#find} shows the effect on their weights. */
 public interface Health {
 
-    /** Returns the health of all targets of all proxies. */
     List<TargetHealth> list();
 
     /** Returns the health of one proxy's targets. Throws RefusedException (UNKNOWN_PROXY). */

@@ -30,7 +30,7 @@ public interface Operations extends AutoCloseable {
 
     Proxies proxies();
 
-    /** Returns the source routes of a proxy. The proxy's existence is checked by each later operation, not here. */
+    /** Returns a proxy's source routes. If the proxy does not exist, this call succeeds but later operations fail. */
     Routes routes(String proxy);
 
     /**

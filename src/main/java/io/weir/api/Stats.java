@@ -98,7 +98,7 @@ public interface Stats {
         return Map.of();
     }
 
-    /** The numbers of packets that were dropped or handled specially, by reason, since the data path was loaded. */
+    /** Counts the packets that were dropped or handled specially since the data path was loaded, by reason. */
     List<Verdict> verdicts();
 
     /**

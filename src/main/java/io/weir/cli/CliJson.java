@@ -38,7 +38,6 @@ public final class CliJson {
         return MAPPER.convertValue(object, Map.class);
     }
 
-    /** @throws IOException if the text is not JSON */
     public static JsonNode read(byte[] text) throws IOException {
         return MAPPER.readTree(text);
     }
@@ -56,7 +55,7 @@ public final class CliJson {
             }
             return Optional.empty();
         } catch (IOException foreign) {
-            return Optional.empty(); // invalid JSON is reported later, when the caller parses the whole text
+            return Optional.empty(); // the caller reports invalid JSON when it parses the whole text
         }
     }
 }

@@ -10,7 +10,6 @@ public final class CommandFailure extends RuntimeException {
     private final int exitCode;
     private final transient List<String> problems;
 
-    /** @param exitCode one of {@link ExitCode} */
     public CommandFailure(int exitCode, String problem) {
         this(exitCode, List.of(problem));
     }
@@ -31,7 +30,6 @@ public final class CommandFailure extends RuntimeException {
         return new CommandFailure(ExitCode.USAGE, problem);
     }
 
-    /** Throws a usage error if the condition is true. */
     public static void refuseIf(boolean condition, String problem) {
         if (condition) {
             throw usage(problem);

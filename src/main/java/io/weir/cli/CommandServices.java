@@ -19,7 +19,7 @@ import java.util.Optional;
  */
 public interface CommandServices {
 
-    /** Preloads, in the background, what a node needs to start, while the configuration is still being parsed. */
+    /** Preloads what a node needs for its start. This runs in the background while the configuration is parsed. */
     default void expectStart() {}
 
     default Optional<String> environment(String name) {
@@ -51,7 +51,8 @@ public interface CommandServices {
     Configuration load(Path file);
 
     /**
-     * Like {@link #load}, but if a file of client addresses is missing, invalid or empty, uses its last good content.
+     * Like {@link #load}, but tolerates a missing, invalid or empty file of client addresses. The last good content of
+     * that file is used instead.
      */
     default Configuration loadForStart(Path file) {
         return load(file);
@@ -93,13 +94,13 @@ public interface CommandServices {
      */
     List<String> stopsService(Path file, Desired desired);
 
-    /** The changes in a valid file that the running node would refuse to reload, one line each. */
+    /** Returns one line for each change in a valid file that the running node would refuse on a reload. */
     List<String> refusedByReload(Path file);
 
     /** Lists what the configuration needs but this host currently lacks, one line each. */
     List<String> missingOnHost(Desired desired);
 
-    /** The problems from {@link #missingOnHost} that affect only some clients, or only a failover. */
+    /** Returns those problems of {@link #missingOnHost} that affect only some clients, or matter only in a failover. */
     default List<String> risksOnHost(Desired desired) {
         return List.of();
     }
@@ -127,6 +128,5 @@ public interface CommandServices {
     /** Writes a file that only root and the service may read. */
     void writeSecret(Path file, String text);
 
-    /** Runs the checks of {@code weir doctor}. */
     List<Finding> examine(Path config);
 }

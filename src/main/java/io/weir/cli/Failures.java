@@ -36,7 +36,10 @@ public final class Failures {
         }
     }
 
-    /** Chooses the exit code. Temporary failures avoid {@link ExitCode#USAGE}, after which systemd does not restart. */
+    /**
+     * Chooses the exit code. Temporary failures never get {@link ExitCode#USAGE}, because systemd does not restart the
+     * service after that code.
+     */
     public static int exitCode(RefusedException refused) {
         return switch (refused.reason()) {
             case UNRESOLVED_NAME, UNKNOWN_INTERFACE, NOT_NOW, BUSY, CLOSED -> ExitCode.FAILED;

@@ -39,11 +39,11 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         root.setLevel(Level.WARN);
         root.addAppender(stderr(context));
         context.getLogger("io.weir").setLevel(Level.toLevel(System.getProperty(LEVEL), Level.INFO));
-        // Silenced because Weir logs its own one-line message if Javalin fails to start.
+        // Silence Javalin, because Weir logs its own one-line message if Javalin fails to start.
         context.getLogger("io.javalin.Javalin").setLevel(Level.OFF);
-        // Jetty would log a warning for each malformed HTTP request.
+        // Hide Jetty's warnings, because it logs one for each malformed HTTP request.
         context.getLogger("org.eclipse.jetty").setLevel(Level.ERROR);
-        // Silenced because ScaleCube logs several lines a second per dead node. Weir logs membership changes itself.
+        // Silence ScaleCube, which logs several lines a second per dead node. Weir logs membership changes itself.
         context.getLogger("io.scalecube").setLevel(Level.OFF);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }

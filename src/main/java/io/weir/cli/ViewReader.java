@@ -20,8 +20,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the admin API's JSON into its view records. The node may be older or newer than this program, so an unknown
- * field is ignored, a missing field becomes empty, zero or false, and a missing or unknown enum constant becomes null.
+ * Reads the admin API's JSON into view records. The node may be older or newer than this program. Therefore unknown
+ * fields are ignored, missing fields become empty, zero or false, and missing or unknown enum constants become null.
  */
 public final class ViewReader {
 

@@ -9,8 +9,8 @@ import java.util.function.Predicate;
 
 /**
  * Decides which backup targets of a group get traffic. Targets have four ranks, best first: primaries, backups,
- * primaries that have failed over, and backups that have failed over. While fewer than {@code minTargets} primaries are
- * available, the next rank that has an available target is activated too.
+ * primaries that were replaced in a failover, and backups that were replaced in a failover. If fewer than {@code
+ * minTargets} primaries are available, the next rank with an available target is also activated.
  */
 public record Backups(int minTargets, UseBackups use) {
 
@@ -24,7 +24,9 @@ public record Backups(int minTargets, UseBackups use) {
             return candidate.without(Cause.FAILED_OVER);
         }
 
-        /** Whether the target is available. Only this node's own checks count, as a failover may be permanent. */
+        /**
+         * Whether the target is available. A failover may be permanent, so only this node's own health checks count.
+         */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
         }
@@ -34,7 +36,7 @@ public record Backups(int minTargets, UseBackups use) {
     private static final int BACKUP = 1;
     private static final int REPLACED = 2;
 
-    /** Returns the members' candidates, with the backups that are not needed marked as excluded. */
+    /** Returns the group's targets, and marks each backup as excluded unless it is needed. */
     public List<Candidate> applied(List<Member> members) {
         if (members.stream().allMatch(member -> member.rank() == ORDINARY)) {
             return members.stream().map(Member::candidate).toList();
@@ -48,8 +50,8 @@ public record Backups(int minTargets, UseBackups use) {
     }
 
     /**
-     * Selects the targets to activate. If no target is available, selects the best rank that has a target which is only
-     * suspected of failing, as opposed to drained or disabled.
+     * Selects the targets to activate. If no target is available, a target that seems to be failing is better than
+     * none, so the best rank with such a target is selected. Drained and disabled targets do not count.
      */
     private Predicate<Member> activated(List<Member> members) {
         long ordinary = members.stream()

@@ -42,7 +42,6 @@ public record Candidate(
                         .toList();
     }
 
-    /** Creates a candidate that has its configured weight, without any adjustment. */
     public static Candidate of(int weight) {
         return new Candidate(
                 weight, 1, weight == 0 ? List.of(Exclusion.NO_WEIGHT) : List.of(), OptionalDouble.empty(), 100, 1);
@@ -95,7 +94,7 @@ public record Candidate(
         return recoveryPercent < 100 ? Optional.of(Cause.RECOVERING) : Optional.empty();
     }
 
-    /** Whether the target is firmly excluded, which means that it gets no connections even if all others fail. */
+    /** Whether the target gets no new connections even if all other targets fail. */
     boolean isFirmlyOut() {
         return exclusions.stream().anyMatch(exclusion -> exclusion.cause().isFirm());
     }

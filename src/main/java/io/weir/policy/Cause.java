@@ -40,7 +40,7 @@ public enum Cause {
         return text;
     }
 
-    /** The cause as an adjective, for messages such as "took over from unhealthy targets". */
+    /** The cause as an adjective, such as "unhealthy" in the message "took over from unhealthy targets". */
     String adjective() {
         return adjective;
     }

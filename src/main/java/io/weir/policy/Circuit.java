@@ -33,9 +33,7 @@ public sealed interface Circuit {
 
     Circuit CLOSED = new Closed(ErrorWindow.EMPTY);
 
-    /**
-     * The time to wait for RSTs after a trial handshake: 1 s for them to arrive, plus 1 s to read the counters.
-     */
+    /** How long to wait for RSTs after a trial handshake: 1 s for their arrival, plus 1 s to read the counters. */
     long SETTLE_MS = 2000;
 
     /**
@@ -46,13 +44,15 @@ public sealed interface Circuit {
     record Closed(ErrorWindow window) implements Circuit {}
 
     /**
+     * The circuit is open, so the target gets no new connections.
+     *
      * @param held whether the operator opened the circuit, in which case only the operator can close it
-     * @param usual the number of recent connections when the circuit opened, taken as the target's usual load
+     * @param usual the target's normal load, estimated from its connection count shortly before the circuit opened
      * @param why a human-readable reason
      */
     record Open(long since, boolean held, long usual, String why) implements Circuit {}
 
-    /** @param usual the number of recent connections when the circuit opened, taken as the target's usual load */
+    /** @param usual the target's normal load, estimated from its connection count shortly before the circuit opened */
     record HalfOpen(Trial trial, long usual) implements Circuit {}
 
     sealed interface Event {
@@ -61,13 +61,13 @@ public sealed interface Circuit {
 
         record ForceOpen() implements Event {}
 
-        /** The operator closes the circuit, with the same effect as successful trial connections. */
+        /** The operator closes the circuit. The effect is the same as if the trial connections had succeeded. */
         record ForceClose() implements Event {}
 
         /** Returns to the initial state and clears all counts. */
         record Reset() implements Event {}
 
-        /** The circuit was opened for the whole cluster, by any node. */
+        /** A node has opened the circuit for the whole cluster. */
         record PeerOpened(boolean held, String why) implements Event {}
 
         /** The given node closed the circuit for the whole cluster. */
@@ -197,7 +197,7 @@ public sealed interface Circuit {
         return Math.max(1000, breaker.resetTimeout().toMillis() / 10);
     }
 
-    /** Adjusts the target for the circuit's state: excluded if open, and with a reduced weight if half-open. */
+    /** Applies the circuit's state to a target: an open circuit excludes it, and a half-open one lowers its weight. */
     default Candidate applied(Candidate candidate, CircuitBreaker breaker, long now) {
         return switch (this) {
             case Closed closed -> candidate;

@@ -89,7 +89,10 @@ public sealed interface Drain {
         record Undrain() implements Event {}
     }
 
-    /** Starts a drain. Even with no connections it completes only at the next count, as SYNs may be in flight. */
+    /**
+     * Starts a drain. SYNs may still be in flight, so even a drain that starts with no connections does not complete
+     * until the connections are counted again.
+     */
     static Drain start(Event.Start start, long now) {
         return new Draining(
                 new Course(now, start.timeout(), start.connections(), start.connections(), start.uncounted()));
@@ -141,7 +144,7 @@ public sealed interface Drain {
         };
     }
 
-    /** Adds connections that a peer has reported late to the drain's initial connection count. */
+    /** Increases the drain's initial connection count, because a peer has reported its connections late. */
     default Drain joined(long connections) {
         Course more = course().joined(connections);
         return switch (this) {
@@ -152,7 +155,7 @@ public sealed interface Drain {
         };
     }
 
-    /** Whether the target gets no new connection. */
+    /** Whether this drain keeps new connections away from the target. */
     default boolean withholdsWeight() {
         return !(this instanceof Cancelled);
     }

@@ -16,7 +16,6 @@ public record HybridClock(HybridTime time) {
     /** A peer's clock counts as wrong if it is more than this far ahead of the local wall clock. */
     public static final long TOLERATED_MS = 60_000;
 
-    /** Creates a node's clock at time zero. */
     public static HybridClock of(NodeId node) {
         return new HybridClock(new HybridTime(0, 0, node));
     }
@@ -28,7 +27,7 @@ public record HybridClock(HybridTime time) {
                 : new HybridClock(time.next(time.node()));
     }
 
-    /** Advances the clock after a time was received. */
+    /** Advances the clock after a timestamp has arrived from a peer. */
     public HybridClock heard(HybridTime other, long wall) {
         boolean isLater =
                 other.millis() > time.millis() || other.millis() == time.millis() && other.counter() > time.counter();
@@ -37,7 +36,7 @@ public record HybridClock(HybridTime time) {
                 : this;
     }
 
-    /** Returns the timestamp for an update: the clock's time, or just after the known state's time if that is later. */
+    /** Returns the timestamp for an update. It is the clock's time, or just after {@code known} if that is later. */
     public HybridTime after(Optional<HybridTime> known) {
         return known.filter(other -> other.compareTo(time) >= 0)
                 .map(other -> other.next(time.node()))

@@ -4,7 +4,8 @@ import io.weir.model.NodeId;
 import java.util.Comparator;
 
 /**
- * A timestamp of a hybrid logical clock. It is close to the wall clock, and later than those that its node has seen.
+ * A timestamp of a hybrid logical clock. It is close to the wall clock, and is later than every timestamp that the
+ * issuing node has seen.
  *
  * @param millis milliseconds since 1970, 0 to {@link #LATEST}
  * @param counter orders timestamps within a millisecond

@@ -41,7 +41,7 @@ public final class Maglev {
 
     /**
      * Returns each target's address, without the port, as its hash key. Groups with the same hosts and weights then get
-     * the same table. If a host has several targets, they get a numeric suffix in port order.
+     * the same table. If several targets share a host, all but the lowest port get a numeric suffix, in port order.
      */
     public static String[] hosts(List<Endpoint> targets) {
         String[] names = new String[targets.size()];
@@ -105,8 +105,8 @@ public final class Maglev {
 
         int[] take(int[] quotas, int[] order) {
             int rounds = Math.min(MAX_ROUNDS, Arrays.stream(quotas).max().orElseThrow());
-            // After each round, a target has floor(quota * rounds done / rounds) slots. This is computed by carrying
-            // the remainder from round to round, because one division per target and round would dominate the run time.
+            // After each round, a target has floor(quota * rounds done / rounds) slots. A division for each target in
+            // each round would dominate the run time, so the loop carries the remainder from round to round instead.
             int[] carried = new int[quotas.length];
             for (int round = 0; round < rounds; round++) {
                 for (int place = 0; place < quotas.length; place++) {

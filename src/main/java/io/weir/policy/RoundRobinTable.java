@@ -11,10 +11,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The table for round robin: each target appears in proportion to its weight, evenly spread. */
+/** Builds the round-robin table. Each target gets slots in proportion to its weight, and they are evenly spaced. */
 public final class RoundRobinTable {
     /**
-     * The minimum slots per target. The list of targets in {@code bpf/select/members.h} gets one entry per 16 slots.
+     * The minimum number of slots per target. The data path's list of a group's targets has room for one target per 16
+     * slots (see {@code bpf/select/members.h}).
      */
     private static final int SLOTS_FOR_MEMBER = 32;
 

@@ -32,9 +32,9 @@ public sealed interface SharedFact {
     /**
      * The result of a node's health checks. The latest result wins.
      *
-     * @param upheld false if a node withdrew its "unhealthy" result because it stopped checking the target. Any node
-     *     that has a different result then reports that result.
-     * @param byHand whether an operator set the result. A check overrides it only when the checked status changes.
+     * @param upheld false if the node has stopped checking the target and has withdrawn its "unhealthy" result. Another
+     *     node then reports its own result, if that differs.
+     * @param byHand whether an operator set the result. It stays in force until the checks change the target's status.
      */
     record Health(boolean healthy, String error, boolean upheld, boolean byHand, HybridTime at) implements SharedFact {
 
@@ -93,8 +93,8 @@ public sealed interface SharedFact {
     }
 
     /**
-     * The shared state of a drain. Undoing a drain cancels only the drains that the undoing node has seen, so a later
-     * drain that another node started concurrently stays in force.
+     * The shared state of a drain. A node can undo only the drains that it has seen. If another node starts a later
+     * drain concurrently, that drain stays in force.
      *
      * @param began the start time of the latest known drain, by the clock of the node that started it
      * @param timeout the timeout of that drain

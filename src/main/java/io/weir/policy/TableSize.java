@@ -4,9 +4,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Chooses the number of slots of a Maglev table. The sizes are primes, as the algorithm requires. Each is about twice
- * the previous one, so that a growing group rarely changes size, because a new size remaps nearly all new connections.
- * The largest size is 655,373, as in the Maglev paper.
+ * Chooses the number of slots of a Maglev table. The sizes are primes, as the algorithm requires. A change of size
+ * remaps nearly all new connections. To make such changes rare as a group grows, each size is about twice the previous
+ * one. The largest size is 655,373, as in the Maglev paper.
  */
 public final class TableSize {
 
@@ -15,7 +15,7 @@ public final class TableSize {
 
     private static final int USUAL_MINIMUM = 4099;
 
-    /** With 100 slots for the smallest share, rounding changes that share by at most 0.5 %. */
+    /** The number of slots for the target with the smallest share. Rounding then changes a share by at most 0.5 %. */
     private static final int SLOTS_PER_SHARE = 100;
 
     /** Above this many targets the table size is capped, because filling the largest table would take 30 ms. */

@@ -19,7 +19,9 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
     private static final double LARGEST_FIRST_SHARE = 0.25;
 
     /**
-     * @param usual the number of the target's recent connections when its circuit opened
+     * Starts the trial of a circuit that has become half-open.
+     *
+     * @param usual the target's connection count shortly before its circuit opened
      * @param wanted the number of trial connections to let through
      */
     static Trial start(long usual, int wanted, long now) {

@@ -9,18 +9,19 @@ import java.util.stream.IntStream;
  * its group has no healthy target left.
  */
 public enum UnhealthyOrigin {
-    /** There is no doubt: the target is either healthy, or has failed this node's own checks. */
+    /** The target's health is certain: it is either healthy, or has failed this node's own checks. */
     NONE,
-    /** The target passed this node's last check, but a peer reports a failure, which may be the peer's own fault. */
+    /** The target passed this node's last check, but a peer reports it as failed. The peer itself may be at fault. */
     REPORTED,
     /** The target's first check has no result yet. */
     UNCHECKED;
 
     /**
-     * If a group has no healthy target, makes the REPORTED targets usable again, or failing that the UNCHECKED targets.
-     * With {@link WhenNoTarget#REJECT}, an unchecked target is never used, because it may be a database replica.
+     * Makes doubtful targets usable again if their group has no healthy target. REPORTED targets are tried first, then
+     * UNCHECKED targets. With {@link WhenNoTarget#REJECT}, an unchecked target is never used, because it may be
+     * unsuitable, such as a database replica instead of the primary.
      *
-     * @param doubts why each candidate counts as unhealthy, in the same order
+     * @param doubts why each candidate counts as unhealthy, in the order of the candidates
      */
     public static List<Candidate> readmitted(
             List<Candidate> candidates, List<UnhealthyOrigin> doubts, WhenNoTarget whenNoTarget) {

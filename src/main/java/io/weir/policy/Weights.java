@@ -14,9 +14,7 @@ import java.util.stream.Collectors;
 /** Computes the share of new connections for each target of a group, with the reason. */
 public final class Weights {
 
-    /**
-     * The sum to which fractional weights are scaled. It is precise enough for the largest table, and fits in an int.
-     */
+    /** Fractional weights are scaled to this sum. It is precise enough for the largest table, and fits in an int. */
     private static final double FINEST = 1 << 30;
 
     private Weights() {}
@@ -33,7 +31,7 @@ public final class Weights {
             }
         }
 
-        /** The target took over some weight from excluded targets. {@code from} lists why those are excluded. */
+        /** The target took over some weight from excluded targets. {@code from} lists the causes of their exclusion. */
         record Redistributed(Set<Cause> from) implements Reason {
             public Redistributed {
                 from = Set.copyOf(from);
@@ -163,8 +161,9 @@ public final class Weights {
     }
 
     /**
-     * Scales the parts to the sum {@code whole}. If the sum is small, each weight is rounded separately, so that equal
-     * targets stay equal: 1 1 1 without the middle target becomes 2 0 2, not 2 0 1.
+     * Scales the weights so that they add up to {@code whole}. If {@code whole} is small, each weight is rounded
+     * separately, so that equal targets stay equal. For example, the weights 1 1 1 become 2 0 2, not 2 0 1, when the
+     * middle target is excluded.
      */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {
@@ -216,9 +215,7 @@ public final class Weights {
         };
     }
 
-    /**
-     * Returns the reason to show for the weight of a healthy target, which depends on the state of the other targets.
-     */
+    /** Returns the reason to show for a healthy target's weight. The reason depends on the other targets' states. */
     private static Reason undisturbed(List<Candidate> candidates) {
         if (candidates.stream().anyMatch(candidate -> candidate.connectionsFactor() != 1)) {
             return new Reason.FewestConnections();

@@ -38,7 +38,7 @@ final class AccessLogWriter implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-    /** How long lost lines stay reported as a problem, so that a metrics scrape between two bursts still sees it. */
+    /** How long lost lines stay reported as a problem. The report must last until the next metrics scrape. */
     private static final Duration LOSS_REPORTED = Duration.ofMinutes(1);
 
     private final Subscription<Sourced<Closed>> subscription;
@@ -165,7 +165,6 @@ final class AccessLogWriter implements AutoCloseable {
         flush();
     }
 
-    /** Takes up to {@code limit} buffered lines. */
     private List<String> take(int limit) {
         List<String> lines = new ArrayList<>(
                 failedOnes.take(limit / 2).stream().map(failedFormat).toList());

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The result types of flow table queries. */
+/** The records that queries of the flow table return. */
 public final class Connections {
 
     private Connections() {}
@@ -28,7 +28,7 @@ public final class Connections {
             return new Page(AnnotatedList.of(connections, List.copyOf(sources), List.of()), next);
         }
 
-        /** The source that the target sees for the connection at this index; empty if it sees the client's address. */
+        /** The translated source of the connection at this index; empty if the target sees the client's address. */
         public Optional<TranslatedSource> source(int index) {
             List<Optional<TranslatedSource>> sources = AnnotatedList.note(connections, List.of());
             return sources.isEmpty() ? Optional.empty() : sources.get(index);

@@ -43,7 +43,7 @@ public interface DataPathCounts {
     /** Returns the traffic of the targets with the given indices, keyed by index. */
     Map<Integer, Traffic> targets(Set<Integer> indices);
 
-    /** The traffic of the given targets per proxy. A proxy that never sent traffic to a target has no entry for it. */
+    /** Returns the given targets' traffic for each proxy. Pairs of proxy and target without traffic are omitted. */
     default Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
         return Map.of();
     }
@@ -51,7 +51,7 @@ public interface DataPathCounts {
     /** The connection counts by proxy and target. Targets that never had a connection are omitted. */
     Map<Place, Connections> connections();
 
-    /** The packet count for each reason, including zeros. */
+    /** The packet count for each verdict and reason, including zeros. */
     List<Verdict> verdicts();
 
     /** The fill level of each table, by name. */
@@ -78,7 +78,7 @@ public interface DataPathCounts {
         return List.of();
     }
 
-    /** The number of failed connections that were counted, but were too many per second to be listed or logged. */
+    /** The number of failed connections that were counted but not logged, because too many came in one second. */
     default long failuresOmitted() {
         return 0;
     }

@@ -12,7 +12,7 @@ import java.util.List;
  */
 public record Distribution(List<Bucket> buckets, long count, Duration sum) {
 
-    /** @param count the number of values up to this bound */
+    /** @param count the number of values that do not exceed {@code bound} */
     public record Bucket(Duration bound, long count) {}
 
     public Distribution {

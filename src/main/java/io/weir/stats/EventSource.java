@@ -2,7 +2,7 @@ package io.weir.stats;
 
 import java.util.function.Consumer;
 
-/** Reads the events of the data path, each once. Not thread-safe. */
+/** Reads the data path's events. Each event is delivered once. Not thread-safe. */
 public interface EventSource extends AutoCloseable {
 
     /** Passes up to {@code limit} waiting events to the consumer, and returns their number. Does not block. */

@@ -10,7 +10,7 @@ import java.util.Optional;
 /**
  * The number of failed connections for one proxy, target and kind of failure.
  *
- * @param target the target; empty for connections that got none
+ * @param target the target; empty if the connections failed before a target was chosen
  */
 public record FailureCount(String proxy, Optional<Endpoint> target, Failure failure, long connections) {
 

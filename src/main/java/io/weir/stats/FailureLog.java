@@ -24,7 +24,7 @@ public final class FailureLog implements AutoCloseable {
 
     record Failed(FailedConnection connection) implements Entry {}
 
-    /** A summary entry for failed connections that were too many to log individually. */
+    /** A log entry that gives the number of failed connections that were not logged, because there were too many. */
     record Omitted(Instant time, long connections) implements Entry {}
 
     private final FailureSource source;
@@ -64,7 +64,7 @@ public final class FailureLog implements AutoCloseable {
         omitted = now;
     }
 
-    /** The number of failed connections that were too many per second to be listed, since this log was created. */
+    /** The number of failures that were not listed because too many came in one second. Starts at 0 for a new log. */
     public long omitted() {
         return source.omitted() - omittedAtStart;
     }

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** An event that reports that a connection was established or has ended. */
+/** Reports that a connection was established or has ended. */
 public sealed interface FlowEvent {
 
     /** When the connection was established or, for a closed connection, the time of its last packet. */

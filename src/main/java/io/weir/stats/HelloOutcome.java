@@ -23,7 +23,7 @@ public enum HelloOutcome {
     SILENT,
     /** The ClientHello began, but its server name did not arrive before the timeout. */
     INCOMPLETE,
-    /** The client gave up before a target was chosen. */
+    /** The client abandoned the connection before a target was chosen. */
     ABANDONED,
     /** The connection was evicted by a newer one before a target was chosen. */
     EVICTED;

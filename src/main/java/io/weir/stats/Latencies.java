@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * The time each target needs to answer a SYN, and the duration of its connections. Both come from flow events, so they
- * are only measured while the node keeps statistics. Connections with a retransmitted SYN are left out, because the
- * answer may belong to either SYN.
+ * Measures how long each target takes to answer a SYN, and how long its connections last. Both come from flow events,
+ * so they are measured only while statistics are enabled. Connections with a retransmitted SYN are left out, because
+ * the answer may belong to either SYN.
  */
 public final class Latencies {
 

@@ -36,7 +36,7 @@ final class LogFormat {
         };
     }
 
-    /** Formats failed connections with the same fields as closed ones, so that log parsers need no change. */
+    /** Formats a failed connection with the same fields as a closed connection, so one log parser can read both. */
     static Function<FailureLog.Entry, String> ofFailures(AccessLog.Format format, ZoneId zone) {
         return entry -> {
             Line line = switch (entry) {
@@ -150,7 +150,7 @@ final class LogFormat {
                 + line.last().map(field -> " " + field.getValue()).orElse("");
     }
 
-    /** Formats an ASCII JSON string (RFC 8259, section 7). Also used for quoted common log fields. */
+    /** Formats text as an ASCII-only JSON string (RFC 8259, section 7). The common log format quotes the same way. */
     private static String quoted(String text) {
         return '"' + escaped(text) + '"';
     }

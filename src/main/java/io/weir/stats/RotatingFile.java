@@ -19,7 +19,7 @@ import java.util.Optional;
  */
 final class RotatingFile implements AutoCloseable {
 
-    /** How much of the file's end is searched for the last complete line. */
+    /** The number of bytes at the end of the file that are searched for the last complete line. */
     private static final int LONGEST_LINE = 65536;
 
     private final Path path;
@@ -28,7 +28,7 @@ final class RotatingFile implements AutoCloseable {
     private Optional<Open> open = Optional.empty();
 
     /**
-     * @param file the log file's path with symbolic links resolved, because the logs may have been moved elsewhere
+     * @param file the log file's real path. The configured path may be a symbolic link to another location.
      * @param identity the file's device and inode when it was opened
      */
     private record Open(FileChannel channel, Path file, Object identity) {}

@@ -10,7 +10,6 @@ import java.util.List;
 /** A metric family: a name, a type, a help text, and samples that have the same label names. */
 record MetricFamily(String name, Type type, String help, List<String> labels, List<MetricFamily.Sample> samples) {
 
-    /** One sample: its label values, and a number or a histogram. */
     sealed interface Sample {
 
         List<String> labelValues();

@@ -83,7 +83,7 @@ public final class Metrics {
         return MetricsText.of(families(), format);
     }
 
-    /** A collector for a registry of the Prometheus library. It reads the metrics again for each scrape. */
+    /** Returns a collector for the Prometheus client library. The collector reads the metrics on each scrape. */
     public Collector collector() {
         return new MetricsCollector(this::families);
     }

@@ -67,8 +67,8 @@ final class MetricsPage extends Handler.Abstract {
     }
 
     /**
-     * Reads the metrics, then reserves heap for the result, whose size is known only afterwards. The method is
-     * synchronized, so that at most one result at a time uses heap that is not reserved.
+     * Reads the metrics, and then reserves heap for them, because their size is not known in advance. The method is
+     * synchronized, so that only one result at a time can be without a reservation.
      */
     private synchronized Reading read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {

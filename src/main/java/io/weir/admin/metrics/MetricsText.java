@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  */
 final class MetricsText {
 
-    /** Up to 2^53, a double represents each whole number exactly. */
+    /** A double represents every integer up to 2^53 exactly. */
     private static final double EXACT = 1L << 53;
 
     private static final String TOTAL = "_total";
@@ -34,7 +34,7 @@ final class MetricsText {
     private final Map<Duration, String> bounds = new HashMap<>();
 
     /**
-     * Whether all label values so far were ASCII. If so, the text is copied to the output without UTF-8 encoding, which
+     * Whether all label values so far were ASCII. If so, the text needs no UTF-8 encoding and is simply copied, which
      * is several times faster.
      */
     private boolean isPlain = true;
@@ -51,7 +51,8 @@ final class MetricsText {
     }
 
     /**
-     * Writes the families that have samples as chunks of UTF-8, because the page can be hundreds of megabytes.
+     * Writes the metric families that have samples. The output can be hundreds of megabytes, so it is produced in
+     * chunks of UTF-8.
      *
      * @param parts receives all chunks except the last
      * @return the last chunk

@@ -14,7 +14,7 @@ import java.util.Map;
  */
 final class MonotonicCounts<K, S> {
 
-    /** The number of removed targets or proxies whose counts are kept, in case they are configured again. */
+    /** The maximum number of removed targets or proxies to keep counts for, in case they are configured again. */
     private static final int REMEMBERED = 16_384;
 
     private final int numbers;

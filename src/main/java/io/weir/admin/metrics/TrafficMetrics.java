@@ -21,8 +21,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The metrics of traffic: connections, packets, bytes and answer times of targets. A target that was removed from its proxies is
- * listed as long as it has connections.
+ * The traffic metrics: connections, packets, bytes and the targets' response times. A removed target is still listed
+ * while it has connections.
  */
 final class TrafficMetrics {
 
@@ -146,8 +146,8 @@ final class TrafficMetrics {
     }
 
     /**
-     * Merges two maps into an immutable map. The result is kept between scrapes and nearly always has one entry, and a
-     * HashMap with one entry would need five times as much memory.
+     * Merges two maps into an immutable map, to save memory. The result is kept between scrapes and nearly always has
+     * one entry. A HashMap with one entry would be five times as large.
      */
     private static <S> Map<S, long[]> union(Map<S, long[]> earlier, Map<S, long[]> later) {
         Map<S, long[]> union = new HashMap<>(earlier);

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Makes the OpenAPI 3.1 document of the routes. */
+/** Generates the OpenAPI 3.1 document that describes the routes of the admin API. */
 public final class OpenApi {
 
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;

@@ -103,8 +103,8 @@ public record ConnectionRoutes(ManagedNode node) {
     }
 
     /**
-     * @param omitted the number of failed connections since the node started that are missing from the list, because
-     *     the data path records only a limited number per second
+     * @param omitted the number of failed connections that are missing from the list, counted since the node started.
+     *     The data path records only a limited number of failures per second.
      */
     public record FailuresView(List<FailedView> connections, long omitted) {}
 

@@ -71,7 +71,7 @@ public final class EventStreams implements AutoCloseable {
                         .by(request -> RouteResponse.ok(stream(request))));
     }
 
-    /** Starts a thread that records recent events, and that drops the backlog of clients that have stopped reading. */
+    /** Starts a thread that records recent events. The thread also drops the backlog of clients that stop reading. */
     public void remember() {
         Sources sources = new Sources(Set.copyOf(EventView.REMEMBERED));
         Thread.ofVirtual().name("weir-admin-events").start(() -> {
@@ -124,7 +124,7 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    /** The subscriptions of one client. DNS and connection events are frequent, so the client must ask for them. */
+    /** The subscriptions of one client. DNS and connection events are frequent, so they are sent only on request. */
     private final class Sources implements AutoCloseable {
 
         private final Subscription<Notice> notices = node.notices().apply(QUEUE_SIZE);
@@ -132,7 +132,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Events held back until earlier route events are sent, so that a weight change follows its cause. */
+        /** Events that wait until earlier route events are sent, so that a weight change arrives after its cause. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(Set<String> kinds) {

@@ -7,7 +7,7 @@ import java.util.List;
 
 record InterfaceRoutes(ManagedNode node) {
 
-    /** @param interfaces the interface names; at least one */
+    /** @param interfaces the names of one or more network interfaces */
     record InterfacesView(List<String> interfaces) {}
 
     List<Route> routes() {

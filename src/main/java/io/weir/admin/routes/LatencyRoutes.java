@@ -12,7 +12,7 @@ record LatencyRoutes(ManagedNode node) {
 
     private static final double MICROS_PER_MS = 1e3;
 
-    /** @param count the number of samples up to the bound */
+    /** @param count the number of samples that do not exceed {@code upToMs} */
     record BucketView(double upToMs, long count) {}
 
     /**

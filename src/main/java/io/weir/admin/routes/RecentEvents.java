@@ -11,8 +11,8 @@ final class RecentEvents {
     private static final int KEPT = 100;
 
     /**
-     * The number of route change events kept. They have their own limit, because one reload can change thousands of
-     * routes and would otherwise evict all other events.
+     * The number of route change events to keep. They have their own limit, because one reload can change thousands of
+     * routes, and those events would evict all others.
      */
     private static final int KEPT_ROUTES = 20;
 
@@ -30,7 +30,7 @@ final class RecentEvents {
         }
     }
 
-    /** The events, newest first. */
+    /** Returns the recent events, newest first. */
     synchronized List<EventView> latest() {
         return List.copyOf(latest);
     }

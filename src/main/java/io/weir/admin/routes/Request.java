@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** An HTTP request as handlers see it. The heap reserved for the request is released when it is closed. */
+/** An HTTP request as handlers see it. Closing the request releases the heap memory that was reserved for it. */
 public final class Request implements AutoCloseable {
 
     /** The body size limit, which is enough for ten thousand proxies with one route each. */
@@ -86,7 +86,8 @@ public final class Request implements AutoCloseable {
     }
 
     /**
-     * The values of each query parameter. Decoded here, because Javalin silently drops what it cannot decode.
+     * Returns the values of each query parameter. This method decodes the query itself, because Javalin silently drops
+     * what it cannot decode.
      *
      * @throws HttpError if the query is not correctly percent-encoded
      */
@@ -193,8 +194,8 @@ public final class Request implements AutoCloseable {
     }
 
     /**
-     * Reads the body with a total timeout. The idle timeout is not enough, because a caller that sends single bytes
-     * never hits it.
+     * Reads the body within a total timeout. The idle timeout is not enough, because a caller can avoid it by sending
+     * one byte at a time.
      */
     private byte[] readAll(InputStream in, int maxBytes) throws IOException {
         long start = System.nanoTime();

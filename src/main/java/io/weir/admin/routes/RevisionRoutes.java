@@ -26,8 +26,8 @@ public record RevisionRoutes(ManagedNode node) {
     private static final int LONGEST_CONFIRM_SEC = 86_400;
 
     /**
-     * @param state {@code running}, {@code refused} or {@code earlier}. A revision that lost a conflict after a network
-     *     partition is {@code lost}, and becomes {@code aside} once the conflict is settled.
+     * @param state {@code running}, {@code refused} or {@code earlier}. After a network partition, two revisions can
+     *     conflict. The loser is {@code lost}, and becomes {@code aside} once the conflict is settled.
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}
@@ -35,7 +35,7 @@ public record RevisionRoutes(ManagedNode node) {
     /** @param confirmSec the seconds left to confirm the newest revision before it is rolled back automatically */
     public record HistoryView(List<RevisionView> revisions, Optional<Long> confirmSec) {}
 
-    /** @param lists the files of allowed and denied client addresses as EDN comments, for inclusion in a backup */
+    /** @param lists the contents of the client allow and deny lists, as EDN comments that a backup can include */
     public record RevisionTextView(String id, String text, String lists) {}
 
     public record RevisionResultView(

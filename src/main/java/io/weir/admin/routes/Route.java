@@ -135,7 +135,7 @@ public record Route(
         return new Route(method, path, summary, access, parameters, request, status, shape, handler);
     }
 
-    /** Sets the response type together with a handler that produces it. */
+    /** Sets the route's response type, and the handler that produces the response. */
     <T> Route returns(Class<T> type, Function<Request, T> view) {
         return answers(Shape.of(type)).by(call -> RouteResponse.ok(view.apply(call)));
     }

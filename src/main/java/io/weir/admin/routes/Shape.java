@@ -19,7 +19,6 @@ public sealed interface Shape {
     /** Server-sent events whose data has the given shape. */
     record Events(Shape data) implements Shape {}
 
-    /** A JSON object with any content. */
     record Anything() implements Shape {}
 
     static Shape of(Type type) {

@@ -16,7 +16,7 @@ final class SharedRead<T> {
     private final LongSupplier clock;
     private Optional<Reading<T>> last = Optional.empty();
 
-    /** @param at when the read began */
+    /** @param at the time at which the read began, in nanoseconds */
     private record Reading<T>(T value, long at) {}
 
     /**

@@ -82,7 +82,6 @@ record SniRouteRoutes(ManagedNode node) {
         return node.proxy(request.path("name")).proxy();
     }
 
-    /** Parses the route in the request body. */
     private SniRoute sent(Request request) {
         Proxy owner = proxy(request);
         return ConfigParts.sniRoute(request.body(), node.settings(), owner);

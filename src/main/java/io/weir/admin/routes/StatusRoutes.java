@@ -28,7 +28,7 @@ public final class StatusRoutes {
     /** How long packet counters are cached, because reading all of them from the kernel is expensive. */
     private static final Duration OLDEST_VERDICTS = Duration.ofMillis(100);
 
-    /** How long to cache the host settings that block traffic. Finding them is slow: it reads all firewall rules. */
+    /** How long to cache the host settings that block traffic. Finding them requires reading all firewall rules. */
     private static final Duration OLDEST_OBSTACLES = Duration.ofSeconds(30);
 
     private final ManagedNode node;
@@ -51,10 +51,9 @@ public final class StatusRoutes {
     /** @param change whether the caller may make changes, or may only read */
     record AccessView(boolean change) {}
 
-    /** @param status always {@code ok} */
     record AliveView(String status) {}
 
-    /** @param why the reason if the node is not ready; else empty */
+    /** @param why the reason why the node is not ready; empty if it is ready */
     public record ReadyView(boolean ready, String why) {}
 
     /**
@@ -150,7 +149,7 @@ public final class StatusRoutes {
      */
     public record VipView(String instance, String role, long sinceMs) {}
 
-    /** @param why the reason if the VIP is not announced; otherwise empty */
+    /** @param why the reason why the VIP is not announced; empty if it is announced */
     public record AnnouncementView(String vip, boolean announced, String why) {
         static AnnouncementView of(BgpStatus.Vip vip) {
             return new AnnouncementView(

@@ -117,7 +117,7 @@ record TargetRoutes(ManagedNode node) {
         return MappedList.of(proxies, proxy -> TargetViews.health(proxy, known, node));
     }
 
-    /** @throws HttpError if the text is not a target */
+    /** Parses a target's address and port. Throws {@link HttpError} if the text is invalid. */
     static Endpoint target(String text) {
         try {
             return Endpoint.parseTarget(text);
@@ -199,8 +199,8 @@ record TargetRoutes(ManagedNode node) {
     }
 
     /**
-     * Applies the change to each target. Targets that are already in the requested state are skipped. If that is true
-     * of all targets, the request fails.
+     * Applies the change to each target, but skips targets that are already in the requested state. The request fails
+     * if all targets are skipped.
      */
     private static void forAny(List<Endpoint> targets, Consumer<Endpoint> change) {
         List<RefusedException> refusals = new ArrayList<>();

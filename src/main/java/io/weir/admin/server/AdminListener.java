@@ -30,9 +30,7 @@ final class AdminListener {
 
     private static final int CONNECTIONS = 256;
 
-    /**
-     * The socket's send buffer size. It is small, so that an event stream client that stops reading is noticed soon.
-     */
+    /** The socket's send buffer size. It is small, so that the server soon notices a client that stops reading. */
     private static final int SEND_BUFFER = 64 << 10;
 
     private static final Duration IDLE = Duration.ofSeconds(30);

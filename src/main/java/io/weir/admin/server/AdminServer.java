@@ -64,7 +64,7 @@ public final class AdminServer implements AutoCloseable {
         return admin;
     }
 
-    /** Initializes the Javalin and Jackson classes in advance. Otherwise that takes most of {@link #start}'s time. */
+    /** Initializes the Javalin and Jackson classes in advance, which saves most of the time of {@link #start}. */
     public static void loadClasses() {
         Javalin.create();
         ApiJson.bytes(Map.of());
@@ -97,17 +97,15 @@ public final class AdminServer implements AutoCloseable {
         return found.stream().distinct().toList();
     }
 
-    /** Checks the API key files, and throws if one is invalid. */
     public static void requireKeys(AdminApi settings) {
         ApiKeys.of(settings);
     }
 
-    /** Checks the TLS certificate and key files, and throws if one is invalid. */
     public static void requireCertificate(AdminApi settings) {
         settings.tls().ifPresent(TlsFiles::context);
     }
 
-    /** All routes, including that of the OpenAPI document. */
+    /** Returns all routes, including the route that serves the OpenAPI document. */
     public static RouteTable tableOf(ManagedNode node, EventStreams events) {
         RouteTable table = RouteTable.of(node, events);
         Route self = Route.get("openapi.json", "This document").answers(new Shape.Anything());

@@ -15,7 +15,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** The valid API keys. A caller's key is compared with each of them in constant time, using digests of equal length. */
+/** The valid API keys. To compare keys in constant time, this class compares their fixed-length digests. */
 final class ApiKeys {
 
     private static final String ALLOWED = "a key is one line of at least 8 characters without blanks";
@@ -58,7 +58,7 @@ final class ApiKeys {
                 throw new UnusableFileException(what + " holds no key: " + ALLOWED);
             }
             return text;
-        } catch (NoSuchFileException missing) { // the cause is dropped: the file name in it may be a misplaced key
+        } catch (NoSuchFileException missing) { // omit the cause: its file name may be a key given by mistake
             throw new IllegalStateException(what + " does not exist: create it, " + ALLOWED);
         } catch (AccessDeniedException e) {
             throw new IllegalStateException(what + " " + KeyFile.NOT_READABLE, e);
@@ -67,7 +67,6 @@ final class ApiKeys {
         }
     }
 
-    /** Whether no API key is configured. */
     boolean none() {
         return full.length == 0 && readOnly.length == 0;
     }

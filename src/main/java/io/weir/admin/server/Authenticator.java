@@ -16,8 +16,9 @@ import java.util.function.Predicate;
 
 /**
  * Decides who may call the API. If no key is configured, only callers on this host are allowed. Binding to a loopback
- * address is not enough for that, because with {@code route_localnet} other hosts on the LAN can reach it. This class
- * also blocks foreign web pages in the operator's browser, both cross-origin and by DNS rebinding.
+ * address does not ensure that, because {@code route_localnet} lets other hosts on the LAN reach the address. This
+ * class also blocks requests from foreign web pages in the operator's browser, whether they are cross-origin or use DNS
+ * rebinding.
  */
 final class Authenticator {
 
@@ -28,7 +29,7 @@ final class Authenticator {
     private final KeyGuesses guesses = new KeyGuesses();
     private volatile Terms terms;
 
-    /** The access settings with their loaded keys. */
+    /** The access settings, and the API keys that were loaded for them. */
     record Terms(AdminApi settings, ApiKeys keys) {
 
         /** @throws IllegalStateException if a key file is invalid */
@@ -37,7 +38,7 @@ final class Authenticator {
         }
     }
 
-    /** @param isOwn whether an address belongs to this host */
+    /** @param isOwn tests whether an address belongs to this host */
     Authenticator(Terms terms, Predicate<IpAddress> isOwn, RefusedCalls refused) {
         this.terms = terms;
         this.isOwn = isOwn;

@@ -95,8 +95,9 @@ final class KeyGuesses {
     }
 
     /**
-     * Checks the key of a caller on this host. Such callers are never locked out, because a local HTTP proxy gives all
-     * its users the operator's address. Instead, these checks are queued and limited to 100 per second in total.
+     * Checks the key of a caller on this host. Local callers are never locked out: behind a local HTTP proxy, all users
+     * have the same address as the operator. Instead, their key checks are queued and limited to 100 per second in
+     * total.
      */
     Grant grantThrottled(String key, ApiKeys keys) {
         throttle.lock();

@@ -89,7 +89,7 @@ final class RequestFilter {
         return route.equals(context.attribute(ADMITTED));
     }
 
-    /** Rejects Javalin's method override header, with which a read-only caller could make changes. */
+    /** Rejects Javalin's method override header, because it would let a read-only caller make changes. */
     private static void refuseOverride(Caller caller) {
         if (caller.header(Header.X_HTTP_METHOD_OVERRIDE).isPresent()) {
             throw new HttpError(

@@ -23,7 +23,7 @@ final class ResponseBody extends OutputStream {
 
     private static final Logger LOG = LoggerFactory.getLogger(ResponseBody.class);
 
-    /** Smaller bodies are not worth compressing. */
+    /** The minimum size of a body that is worth compressing. */
     private static final int LARGE = 8 << 10;
 
     /**

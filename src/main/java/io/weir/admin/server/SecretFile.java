@@ -6,7 +6,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Reads a file with a key or a certificate. */
 final class SecretFile {
 
     /** The file size limit, which is far larger than any certificate chain. */

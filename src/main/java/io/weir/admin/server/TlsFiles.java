@@ -23,7 +23,7 @@ import java.util.List;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 
-/** A certificate with its chain and its key, from PEM files. One file can hold both. */
+/** Loads a certificate chain and its private key from PEM files. One file can hold both. */
 final class TlsFiles {
 
     private TlsFiles() {}

@@ -1,4 +1,4 @@
 /**
- * Serves the routes, their OpenAPI document and the dashboard. Owns the listener, TLS, keys and the limits for callers.
+ * Serves the admin API, its OpenAPI document and the dashboard. Handles the listener, TLS, API keys and rate limits.
  */
 package io.weir.admin.server;

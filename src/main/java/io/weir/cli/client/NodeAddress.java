@@ -111,7 +111,7 @@ public record NodeAddress(
                 return url;
             }
         } catch (URISyntaxException wrong) {
-            // The usage error below covers this case.
+            // Fall through to the usage error below.
         }
         throw CommandFailure.usage("'" + text.replaceFirst("//.*@", "//")
                 + "' is not an admin API address: write it as http://127.0.0.1:8081");
@@ -140,7 +140,7 @@ public record NodeAddress(
         String what = "the key file " + KeyFile.name(file);
         try {
             return key(Files.readAllBytes(file), what);
-        } catch (NoSuchFileException missing) { // the cause is dropped: the file name in it may be a misplaced key
+        } catch (NoSuchFileException missing) { // omit the cause: its file name may be a key given by mistake
             throw CommandFailure.usage(what + " cannot be read: it does not exist; name another one");
         } catch (IOException unreadable) {
             throw new CommandFailure(
@@ -150,14 +150,13 @@ public record NodeAddress(
         }
     }
 
-    /** Extracts an API key from a text. Error messages name the text's source, {@code what}, but never quote it. */
+    /** Extracts an API key from a text. Error messages name the source {@code what}, but never quote the text. */
     private static String key(byte[] text, String what) {
         String key = KeyFile.text(text);
         refuseIf(!key.matches("[\\x21-\\x7e]+"), what + " holds no key: a key is one line without blanks");
         return key;
     }
 
-    /** The URL, without the key. */
     @Override
     public String toString() {
         return url.toString();

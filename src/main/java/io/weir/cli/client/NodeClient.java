@@ -44,7 +44,7 @@ public final class NodeClient {
     private static final String API = "/api/v1/";
     static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
-    /** The response timeout. It exceeds the longest possible health check, which a request may have to wait for. */
+    /** The response timeout. A request may have to wait for a health check, so this exceeds the longest check. */
     static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(75);
 
     private static final int PREFIX_BYTES = 256;
@@ -131,8 +131,8 @@ public final class NodeClient {
     }
 
     /**
-     * Sends a POST, and returns empty if the node reports that the change was already made. This case is recognized by
-     * the error code in the body, because the HTTP status is the same as for a full table.
+     * Sends a POST, and returns empty if the node reports that the change was already made. The error code in the body
+     * identifies this case. The HTTP status does not, because other errors, such as a full table, have the same status.
      */
     public Optional<JsonNode> postUnlessDone(String path, Map<String, ?> body) {
         return unless("not-now", send("POST", API + path, Optional.of(body)));
@@ -251,8 +251,8 @@ public final class NodeClient {
             http.disconnect();
             return false;
         } catch (IOException failed) {
-            // Only a timeout shows that the node is frozen. A refused connection may mean that a reload is moving the
-            // API.
+            // Only a timeout shows that the node is frozen. A refused connection may just mean that a reload is moving
+            // the API to another address.
             return failed instanceof SocketTimeoutException;
         }
     }
@@ -335,7 +335,7 @@ public final class NodeClient {
                 return answer;
             }
         } catch (IOException notJson) {
-            // The exception below covers this case.
+            // Fall through to the exception below.
         }
         throw notWeir("HTTP " + response.status() + " without JSON");
     }

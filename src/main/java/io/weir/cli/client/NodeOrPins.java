@@ -38,7 +38,6 @@ public final class NodeOrPins {
         checksFile = true;
     }
 
-    /** The configuration file of the node, if one is given. */
     public Optional<Path> config(CommandServices services) {
         return node.config(services);
     }

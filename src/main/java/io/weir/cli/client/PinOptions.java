@@ -53,8 +53,9 @@ public final class PinOptions {
     }
 
     /**
-     * Returns the pin path that a configuration file sets. If the file has errors, the default path is not accepted:
-     * the error could be a misspelled {@code :pin-path}, and the default path could then select another node.
+     * Returns the pin path of a configuration file. Fails if the file has errors and the result would be the default
+     * path. One of the errors could be a misspelled {@code :pin-path}, and the default path could belong to another
+     * node.
      */
     private static Path pinPath(Path config, CommandServices services, Consumer<String> note) {
         List<String> errors = new ArrayList<>();

@@ -25,7 +25,7 @@ final class TrustedCertificates {
 
     private TrustedCertificates() {}
 
-    /** Trusts certificates that are signed by a CA in this file and that match the host name. */
+    /** Trusts a certificate if a CA in this file has signed it and it matches the host name. */
     static SSLContext signedBy(Path file) {
         try {
             KeyStore store = KeyStore.getInstance("PKCS12");

@@ -171,7 +171,9 @@ public final class Cli {
         return line;
     }
 
-    /** Runs the command. Also rejects unknown commands, which picocli would ignore if --help or --version is given. */
+    /**
+     * Runs the command. If --help or --version is given, picocli ignores unknown commands, so they are rejected here.
+     */
     private static int execute(ParseResult parsed) {
         List<String> unknown = parsed.unmatched().stream()
                 .filter(word -> !CommandFirst.isBuiltIn(word))
@@ -179,7 +181,7 @@ public final class Cli {
         if (!unknown.isEmpty()) {
             throw new UnmatchedArgumentException(parsed.commandSpec().commandLine(), unknown);
         }
-        if (parsed.hasSubcommand() && !asksForHelp(parsed)) { // help is not escaped, because it uses colours
+        if (parsed.hasSubcommand() && !asksForHelp(parsed)) { // do not escape help text, which has colour codes
             CommandLine line = parsed.commandSpec().commandLine();
             line.setOut(ControlCharacters.escaping(line.getOut()));
             line.setErr(ControlCharacters.escaping(line.getErr()));

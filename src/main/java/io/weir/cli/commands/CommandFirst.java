@@ -21,6 +21,8 @@ final class CommandFirst {
     private CommandFirst() {}
 
     /**
+     * Moves the command's name to the front of the arguments.
+     *
      * @param commands the names of all commands
      * @param weir creates the parser for the options of {@code weir} itself
      */

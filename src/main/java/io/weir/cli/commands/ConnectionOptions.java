@@ -43,7 +43,6 @@ final class ConnectionOptions {
     @Option(names = "--state", paramLabel = "STATE", description = "Only this state: established or closing")
     private @Nullable String state;
 
-    /** The options as query parameters of the admin API. */
     Map<String, Optional<String>> query() {
         Map<String, Optional<String>> query = new LinkedHashMap<>();
         query.put("proxy", Optional.ofNullable(proxy));

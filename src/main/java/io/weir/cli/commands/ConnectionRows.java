@@ -17,7 +17,7 @@ import java.util.function.Predicate;
 /** Lists connections a page at a time, from a node or from the pinned flow table. */
 final class ConnectionRows {
 
-    /** The most connections that a node returns in one answer. */
+    /** The maximum number of connections that a node returns in one response. */
     private static final int PAGE_SIZE = 1000;
 
     private ConnectionRows() {}

@@ -11,7 +11,6 @@ import io.weir.model.Endpoint;
 import io.weir.model.TargetName;
 import picocli.CommandLine.Mixin;
 
-/** A command that calls the admin API of a node. */
 abstract class NodeCommand extends PrintingCommand {
 
     @Mixin
@@ -29,7 +28,7 @@ abstract class NodeCommand extends PrintingCommand {
     /** @return the exit code */
     abstract int call(NodeClient client);
 
-    /** @throws CommandFailure if the text is not an endpoint */
+    /** Parses a target's address and port. Throws {@link CommandFailure} if the text is invalid. */
     static Endpoint target(String text) {
         try {
             return Endpoint.parseTarget(text);

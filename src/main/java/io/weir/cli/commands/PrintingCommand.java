@@ -8,7 +8,6 @@ import io.weir.cli.ViewReader;
 import java.util.function.Consumer;
 import picocli.CommandLine.Option;
 
-/** A command that prints its result as text or as JSON. */
 abstract class PrintingCommand extends Subcommand {
 
     @Option(names = "--json", description = "Print JSON")
@@ -32,7 +31,7 @@ abstract class PrintingCommand extends Subcommand {
         show(response, () -> text.accept(ViewReader.read(response, view)));
     }
 
-    /** Prints a response that consists of a message, and returns the exit code for it. */
+    /** Prints a response that has only a message, and returns the matching exit code. */
     final int showMessage(JsonNode response) {
         Done done = ViewReader.read(response, Done.class);
         show(response, () -> out().println(done.message()));

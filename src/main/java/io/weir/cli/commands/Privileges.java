@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Checks whether this process has the capabilities that a command needs. */
 final class Privileges {
 
     private static final Path STATUS = Path.of("/proc/self/status");
@@ -24,7 +23,7 @@ final class Privileges {
         CAP_PERFMON(38),
         CAP_BPF(39);
 
-        /** The newer capabilities that CAP_SYS_ADMIN implies. */
+        /** The newer capabilities that are also granted by CAP_SYS_ADMIN. */
         private static final Set<Capability> INCLUDED = EnumSet.of(CAP_PERFMON, CAP_BPF);
 
         private final int bit;
@@ -55,9 +54,9 @@ final class Privileges {
     }
 
     /**
-     * Describes the missing capabilities and how to get them. The advice varies, because sudo does not always help.
+     * Describes the missing capabilities and how to get them. Not every case is fixed by sudo, so the advice varies.
      *
-     * @param status lines of /proc/PID/status (proc(5))
+     * @param status the lines of /proc/PID/status (proc(5))
      */
     static Optional<String> missing(List<String> status, Capability... more) {
         long effective = set(status, "CapEff:");

@@ -47,9 +47,9 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Reloads through the admin API, and falls back to SIGHUP. The API call fails if the edited file names an API key
-     * or certificate that is missing, or that the node has not loaded yet. The signal makes the node reload anyway, so
-     * that it either loads the new file or reports the error.
+     * Reloads through the admin API, and falls back to SIGHUP. The edited file may name an API key or a certificate
+     * that is missing or is still unknown to the node. The API call then fails, but the signal still makes the node
+     * reload. The node either loads the new file or reports the error.
      */
     private List<Change> reload() {
         try {
@@ -96,7 +96,7 @@ final class ReloadCommand extends PrintingCommand {
         return services().pinned(pinPath).reload();
     }
 
-    /** The changes that a configuration would make to the one that a node runs. */
+    /** Returns the changes from the node's running configuration to the wanted one. */
     static List<Change> difference(NodeClient client, Desired wanted) {
         Map<?, ?> running = CliJson.map(client.get("config"));
         return Failures.ofConfig(() -> RunningConfig.fromAdminApi(running).changesTo(wanted));
@@ -117,7 +117,7 @@ final class ReloadCommand extends PrintingCommand {
         Desired read = services().load(file).desired();
         boolean isOther = !read.settings().revisions()
                 && difference(client, read).stream()
-                        .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // --stats may set it
+                        .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // set by --stats
         if (isOther) {
             note("this node does not run " + file + ": it reloaded the file that it was started with");
         }

@@ -65,7 +65,7 @@ final class RunOptions {
         config = argument.or(config).orElse(null);
     }
 
-    /** Whether the options describe a configuration, or the default file exists. */
+    /** Whether there is a configuration to run, either from the options or in the default file. */
     boolean hasConfiguration() {
         return !interfaces.isEmpty()
                 || config != null

@@ -279,8 +279,8 @@ final class SetupCommand extends Subcommand {
     }
 
     /**
-     * Creates this host's setup from the options that the inviting node was set up with. Returns empty if this host
-     * would be the third node of a VRRP pair, because setup generates keepalived's configuration for two nodes only.
+     * Creates this host's setup from the inviting node's {@code weir setup} options. Returns empty if this host would
+     * be a third VRRP node, because setup can configure keepalived for only two nodes.
      */
     private Optional<Setup> setupBy(List<String> options) {
         SetupCommand first = new SetupCommand();

@@ -5,8 +5,8 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 
 /**
- * Handles signals for which the JVM has no public interface. It uses reflection, because direct use of {@code sun.misc}
- * causes a warning that cannot be switched off, and warnings are errors in this build.
+ * Handles signals for which the JVM has no public API. This class uses reflection, because direct use of {@code
+ * sun.misc} causes a compiler warning. That warning cannot be switched off, and this build treats warnings as errors.
  */
 final class SignalHandlers {
 

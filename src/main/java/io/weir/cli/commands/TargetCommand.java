@@ -83,8 +83,8 @@ final class TargetCommand extends RevisingCommand {
     }
 
     /**
-     * Fails if the user omitted the port of a target that has one. Users may do so because {@code weir drain} accepts a
-     * bare host. Without this check, the command would wrongly report that the target does not exist.
+     * Fails if the target has a port and the user omitted it. This is a likely mistake, because {@code weir drain}
+     * accepts a bare host. Without this check, the command would wrongly report that the target does not exist.
      */
     private void requirePort(NodeClient node) {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);

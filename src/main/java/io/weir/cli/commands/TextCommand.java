@@ -26,8 +26,8 @@ import picocli.CommandLine.Option;
 abstract class TextCommand extends RevisingCommand {
 
     /**
-     * The start of a comment that is appended to a downloaded configuration. The comment names the revision that was
-     * downloaded, so that concurrent changes are detected when the edited text is applied.
+     * The prefix of the comment that is appended to a downloaded configuration. The comment names the downloaded
+     * revision. When the edited text is applied, the name reveals concurrent changes.
      */
     private static final String MARK = ";; made from weir revision ";
 
@@ -69,7 +69,7 @@ abstract class TextCommand extends RevisingCommand {
         return false;
     }
 
-    /** @return true if the text was applied or changes nothing */
+    /** Applies the file's text. Returns true if it was applied, or if it would change nothing. */
     final boolean apply(NodeClient node, Path file, String name) {
         String text = Failures.ofConfig(() -> ConfigFile.revisionText(file));
         refuseIf(

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that supply the token with which an invited node joins a cluster. */
+/** The options that supply an invitation token. A new node uses the token to join a cluster. */
 final class TokenOptions {
 
     private static final int MAX_BYTES = 4096;

@@ -100,7 +100,6 @@ final class TraceCommand extends NodeCommand {
         return ExitCode.DONE;
     }
 
-    /** Handles one event, and returns whether to continue. */
     private boolean handle(JsonNode event) {
         try {
             // Open the pcap file only after the node has accepted this trace. Otherwise we could truncate a file that
@@ -157,7 +156,7 @@ final class TraceCommand extends NodeCommand {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
         // Direct server return changes only the MAC address, so print the target instead of the unchanged IP addresses.
-        // Do not do this for ICMP errors, whose addresses can be unchanged on the way to the client too.
+        // ICMP errors are an exception: they can have unchanged addresses even when they go to the client.
         if (out.equals(in)
                 && packet.verdict().equals("forwarded")
                 && !packet.in().icmp()) {

@@ -83,7 +83,6 @@ final class UsageProblem {
                 + (near.isEmpty() ? "see 'weir --help'" : "did you mean '" + near.getFirst() + "'?");
     }
 
-    /** The message for an unexpected extra argument. */
     private static String surplusArgument(String word, CommandSpec command) {
         String name = command.qualifiedName();
         List<PositionalParamSpec> taken = command.positionalParameters();

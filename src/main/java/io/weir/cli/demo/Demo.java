@@ -26,9 +26,9 @@ public final class Demo implements AutoCloseable {
     private static final int SERVER_PORT = 8080;
     private static final int CONNECTIONS = 1000;
     private static final long BYTES_PER_SECOND = 16L << 20;
-    /** A download size that leaves enough time to kill weir during the download. */
+    /** The size of a download that lasts long enough for the demo to kill weir meanwhile. */
     private static final long SHORT_DOWNLOAD = 4 * BYTES_PER_SECOND;
-    /** A download size that leaves enough time to start weir during the download, even on a busy machine. */
+    /** The size of a download that lasts long enough for weir to start meanwhile, even on a busy machine. */
     private static final long LONG_DOWNLOAD = 12 * BYTES_PER_SECOND;
 
     private static final Path PINS = Path.of("/sys/fs/bpf/weir-demo");
@@ -235,8 +235,8 @@ public final class Demo implements AutoCloseable {
     }
 
     /**
-     * Handles Ctrl-C: interrupts the thread that runs the demo, and waits until that thread has cleaned up. Cleaning up
-     * in that thread ensures that nothing is created afterwards.
+     * Handles Ctrl-C: interrupts the thread that runs the demo, and waits until that thread has cleaned up. If another
+     * thread did the cleanup, the demo could still create something afterwards.
      */
     private void interrupt(Thread player) {
         if (removed.getCount() > 0) {
@@ -277,7 +277,7 @@ public final class Demo implements AutoCloseable {
                 .finish();
     }
 
-    /** Removes BPF pins that an earlier demo left behind, after its network namespace was deleted. */
+    /** Removes the BPF pins of an earlier demo. They remain even after the demo's network namespace is deleted. */
     private static void removePins() {
         if (!Files.exists(PINS)) {
             return;

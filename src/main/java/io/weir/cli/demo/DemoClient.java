@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
  */
 public final class DemoClient {
 
-    /** The number of parallel connections: enough to overlap, and few enough for two cores. */
+    /** The number of parallel connections. It is small enough for a host with two cores. */
     private static final int PARALLEL = 8;
 
     private static final int TIMEOUT_MS = 5000;

@@ -6,7 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.channels.OverlappingFileLockException;
 import java.util.Optional;
 
-/** The lock that lets only one demo run, because all demos use the same namespaces and pins. */
+/** A lock that allows only one demo at a time, because all demos use the same namespaces and BPF pin paths. */
 final class DemoLock implements AutoCloseable {
 
     private final LockFile.Held lock;

@@ -31,7 +31,6 @@ final class DemoNetwork {
         return "2001:db8::2" + number;
     }
 
-    /** Creates all namespaces, links, addresses and routes. */
     static void build() {
         namespaces().forEach(name -> run("ip", "netns", "add", name));
         namespaces().forEach(name -> run("ip", "-n", name, "link", "set", "lo", "up"));

@@ -30,7 +30,7 @@ final class DemoProcess implements AutoCloseable {
         Thread.ofVirtual().start(this::read);
     }
 
-    /** Starts this program with these arguments in a namespace. */
+    /** Starts a weir process with the given arguments in a network namespace. */
     static DemoProcess start(String namespace, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of("nsenter", "--net=/run/netns/" + namespace));
         command.addAll(ownCommand());
@@ -98,7 +98,6 @@ final class DemoProcess implements AutoCloseable {
         return List.copyOf(output);
     }
 
-    /** Kills the process with SIGKILL, and waits until it has exited. */
     void kill() {
         process.destroyForcibly();
         process.onExit().join();

@@ -34,7 +34,7 @@ public final class DemoServer implements Callable<Integer> {
     @Option(names = "--port", required = true)
     private int port;
 
-    /** Serves until the process ends. */
+    /** Serves requests until the process ends. */
     @Override
     public Integer call() throws IOException {
         try (ServerSocket listener = new ServerSocket();

@@ -14,8 +14,8 @@ import java.util.TreeMap;
 record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
 
     /**
-     * The limit for Pearson's chi-squared statistic, above which the counts do not match the weights. With three
-     * servers (two degrees of freedom), a correct load balancer exceeds it once in 22,000 runs.
+     * If Pearson's chi-squared statistic exceeds this limit, the connection counts do not match the weights. With three
+     * servers (two degrees of freedom), a correct load balancer exceeds the limit once in 22,000 runs.
      */
     static final double LIMIT = 20;
 

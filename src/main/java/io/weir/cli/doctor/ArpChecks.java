@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Finds direct server return backends that answer ARP for the VIP, which makes clients bypass Weir. */
+/** Finds direct server return backends that answer ARP for the VIP. Their answers make clients bypass Weir. */
 final class ArpChecks {
 
     private static final int ARP = 0x0806;

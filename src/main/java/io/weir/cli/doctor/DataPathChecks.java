@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
 /** Checks the pinned data path: its interfaces, their drivers and its drop counters. */
 public final class DataPathChecks {
 
-    /** Advice for the drop reasons that a change on this host can fix. */
+    /** Advice for each drop reason that the operator can fix on this host. */
     private static final Map<Reason, String> REMEDIES = Map.of(
             Reason.TABLE_FULL, "raise :max-connections",
             Reason.NO_ROOM, "raise :max-connections",

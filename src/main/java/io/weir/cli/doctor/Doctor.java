@@ -132,7 +132,7 @@ public final class Doctor {
     }
 
     private void host(Desired desired) {
-        // An unprivileged user may be unable to read key files that the service can read. Do not report that.
+        // Do not report key files that this unprivileged user cannot read, because the service may be able to.
         boolean hidesKeys = !isPrivileged
                 && ServiceChecks.keyFiles(desired.settings().control())
                         .anyMatch(file -> !Files.isReadable(file) && !Files.notExists(file));

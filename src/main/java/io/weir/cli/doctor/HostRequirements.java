@@ -30,8 +30,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Checks whether this host has what a configuration needs: interfaces, addresses, a BPF file system, readable key files, and no
- * settings that stop its traffic. Changes nothing.
+ * Checks whether this host has what a configuration needs: interfaces, addresses, a BPF file system and readable key
+ * files. Also looks for host settings that block traffic. Changes nothing.
  */
 public final class HostRequirements {
 
@@ -129,8 +129,8 @@ public final class HostRequirements {
                     } catch (UntrustedFileException untrusted) {
                         found.add(String.valueOf(untrusted.getMessage()));
                     } catch (IOException unreadable) {
-                        // Skip the file: a user who cannot read its directory must still be able to check a
-                        // configuration.
+                        // Skip the file. Users must be able to check a configuration even if they cannot read the
+                        // file's directory.
                     }
                 });
         return found;

@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Checks the kernel's features, resource limits and clock. */
 public final class KernelChecks {
 
     private static final int WARNING_PERCENT = 90;
@@ -67,7 +66,7 @@ public final class KernelChecks {
                 .toList();
     }
 
-    /** @param what the limited resource, in the plural */
+    /** @param what the plural noun for the limited resource, as it appears in the message */
     static Finding limit(String what, long used, long max, String remedy) {
         String text = used + " of " + max + " " + what + (used == 1 ? " is" : " are") + " in use";
         return 100 * used >= WARNING_PERCENT * max ? warning(text + ": " + remedy) : good(text);

@@ -82,7 +82,7 @@ public final class PeerChecks {
         };
     }
 
-    /** Checks this host's firewall rules for inbound peer connections. Connecting to a peer would not test those. */
+    /** Checks that this host's firewall accepts connections from peers. An outgoing connection would not test that. */
     public List<Finding> firewall(Network network) {
         Obstacles obstacles = Obstacles.ofThisHost();
         return cluster.seeds().stream()

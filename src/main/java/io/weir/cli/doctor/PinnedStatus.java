@@ -66,8 +66,8 @@ public final class PinnedStatus {
     }
 
     /**
-     * Lists the host settings that block traffic. Returns an empty list if no node runs, because this check needs the
-     * copy of the configuration that a running node keeps on disk.
+     * Lists the host settings that block traffic. This check needs the copy of the configuration that a running node
+     * keeps on disk, so the list is empty if no node is running.
      */
     private static List<String> obstacles(Path pinPath, Image image) {
         if (!Files.isReadable(ReloadRecord.configuration(ReloadRecord.of(pinPath)))) {
@@ -133,7 +133,7 @@ public final class PinnedStatus {
         return views.stream().filter(view -> view.connections() > 0).toList();
     }
 
-    /** Merges the adjacent port blocks of each listener into port ranges. Each range is keyed by its first block. */
+    /** Merges each listener's adjacent blocks of ports into ranges. A range has the key of its first block. */
     private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
         Map<ServiceKey, PortRange> ranges = new HashMap<>();
         Map<List<Object>, ServiceKey> last = new HashMap<>();

@@ -26,7 +26,7 @@ final class RouteBack {
     private RouteBack() {}
 
     /**
-     * @param probes each probe with the interface that leads to its backend, where the reply is expected
+     * @param probes maps each probe to the interface that leads to its backend. The reply is expected there.
      * @return the interfaces on which each probe's reply arrived; probes without a reply are absent
      */
     static Map<SynProbe, Set<String>> arrivals(Map<SynProbe, String> probes) {
@@ -38,7 +38,8 @@ final class RouteBack {
             if (awaited.isEmpty()) {
                 continue;
             }
-            // Use one packet socket for all probes, because each such socket has to filter every packet of a busy host.
+            // Use one packet socket for all probes. Each packet socket must filter all traffic, which is costly on a
+            // busy host.
             try (PacketTap tap = new PacketTap(SynProbe.acknowledgementOffset(family), sequence + 1)) {
                 for (int round = 0; round < ROUNDS; round++) {
                     Map<SynProbe, String> sent = Map.copyOf(awaited);

@@ -19,7 +19,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Checks that backends send their replies to clients through this host. */
+/** Checks that backends route their replies through this host on the way back to clients. */
 final class RouteChecks {
 
     /** Source addresses for simulated clients behind routers, from the documentation ranges (RFC 5737, RFC 3849). */

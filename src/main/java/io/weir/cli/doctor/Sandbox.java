@@ -174,7 +174,7 @@ final class Sandbox {
     }
 
     /**
-     * Tests access by running as the service's user. Mode bits alone would miss ACLs, groups and parent directories.
+     * Tests access by running a command as the service's user. Mode bits ignore ACLs, groups and parent directories.
      */
     private boolean isDenied(String access, Path file) {
         return canSwitchUser

@@ -22,8 +22,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Checks that the systemd service can start with a configuration, now and at the next boot. Testing what the service's
- * user may read requires root.
+ * Checks that the systemd service can start with a configuration, now and at the next boot. Only root can test whether
+ * the service's user may read a file.
  */
 public final class ServiceChecks {
 
@@ -50,7 +50,7 @@ public final class ServiceChecks {
                 .contains(file.toAbsolutePath().normalize().toString());
     }
 
-    /** Returns one line for each restriction of the service's user or sandbox that prevents a start with this file. */
+    /** Returns one line for each restriction that keeps the service from starting with this configuration file. */
     public List<String> stoppers(Path file, Settings settings) {
         Sandbox sandbox = sandbox();
         return Stream.concat(
@@ -59,7 +59,7 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> stoppers(Sandbox sandbox, Settings settings) {
-        // Do not check the default pin path, because the systemd unit gives it to the service's user before each start.
+        // Skip the default pin path: before each start, the systemd unit makes the service's user its owner.
         Stream<Path> pins = Stream.of(settings.pinPath()).filter(path -> !path.equals(Settings.DEFAULT.pinPath()));
         return Stream.of(
                         keyFiles(settings.control()).map(sandbox::unreadable),
@@ -70,8 +70,8 @@ public final class ServiceChecks {
     }
 
     /**
-     * Lists the files and ports in these settings that the systemd service cannot use, including those that would not
-     * prevent its start. Returns an empty list if the service is not installed.
+     * Lists the configured files and ports that the systemd service cannot use, even if the service could start without
+     * them. Returns an empty list if the service is not installed.
      */
     public List<String> obstacles(Settings settings) {
         if (property("weir", "ExecStart").isEmpty()) {
@@ -83,11 +83,11 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
-        // Check the notify FIFO only if it does not exist yet, because keepalived may have created it.
+        // Skip the notify FIFO if it exists, because keepalived may have created it.
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
     }
 
-    /** The files that a node writes: the access log, the DNS cache, and keepalived's FIFO if it passes the filter. */
+    /** The files that a node writes: the access log, the DNS cache and, if the filter accepts it, keepalived's FIFO. */
     static Stream<Path> writtenFiles(ControlPlane control, Predicate<Path> fifoFilter) {
         Optional<Path> log =
                 Optional.of(control.accessLog()).filter(AccessLog::enabled).map(AccessLog::path);

@@ -7,8 +7,8 @@ import io.weir.node.host.TcpSegment;
 import java.nio.ByteBuffer;
 
 /**
- * A TCP SYN from a simulated client to a backend. It also tests UDP backends, because a closed TCP port replies too,
- * with an RST.
+ * A TCP SYN from a simulated client to a backend. The probe also works for UDP backends, because a closed TCP port
+ * replies with an RST.
  *
  * @param port the client's port, which identifies the reply
  */

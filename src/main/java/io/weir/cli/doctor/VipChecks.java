@@ -40,7 +40,7 @@ public final class VipChecks {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** The number of polls for an ARP reply. Together they last long enough for the kernel to repeat its request. */
+    /** How often to poll for an ARP reply. The polls last long enough for the kernel to repeat its ARP request. */
     private static final int ANSWER_POLLS = 12;
 
     private final NetworkdChecks networkd = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
@@ -132,7 +132,7 @@ public final class VipChecks {
                                 : "enable BFD on the router, and allow UDP port 3784"));
     }
 
-    /** Returns the VIPs for which no host answers ARP or NDP. Skipped while no node runs, when silence is normal. */
+    /** Returns the VIPs for which no host answers ARP or NDP. If no node runs, that is normal, so none is returned. */
     private Set<IpAddress> unanswered() {
         if (PinLock.holder(desired.settings().pinPath()).isEmpty()) {
             return Set.of();
@@ -173,7 +173,10 @@ public final class VipChecks {
         return findings;
     }
 
-    /** Checks a keepalived that manages VIPs but has no notify FIFO to Weir, as is common after a manual migration. */
+    /**
+     * Checks the case that keepalived manages VIPs but has no notify FIFO through which to report its state to Weir.
+     * This is common after a manual migration.
+     */
     List<Finding> compareWithoutFifo(KeepalivedFile file) {
         boolean hasWildcardListener = desired.proxies().stream()
                 .anyMatch(proxy -> proxy.listen().address().isEmpty());
@@ -288,7 +291,7 @@ public final class VipChecks {
                 .map(Finding::problem);
     }
 
-    /** Each VIP with the first proxy that uses it. */
+    /** Maps each VIP to the first proxy that uses it. */
     private Map<IpAddress, Proxy> vips() {
         Map<IpAddress, Proxy> vips = new LinkedHashMap<>();
         desired.proxies().forEach(proxy -> proxy.listen().address().ifPresent(vip -> vips.putIfAbsent(vip, proxy)));

@@ -15,7 +15,7 @@ import java.util.Map;
  * The VRRP roles that keepalived has reported to the node.
  *
  * @param isUsed whether the configuration expects keepalived
- * @param roles the roles by VRRP instance; empty while no node runs, because they may be stale
+ * @param roles the role in each VRRP instance; empty if no node is running, because saved roles may be stale
  */
 public record Vrrp(boolean isUsed, Map<String, VipRole> roles) {
 

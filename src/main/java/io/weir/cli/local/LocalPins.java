@@ -69,8 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.ofKernel(() -> {
-            // If a node is running, report held VIPs first. Taking the lock would fail and tell the operator to stop
-            // the node, but the VIPs must be handed over before that.
+            // If a node is running, check for held VIPs before taking the lock. The lock's error would tell the
+            // operator to stop the node, but the operator must hand the VIPs over first.
             if (!force && PinLock.holder(pinPath).isPresent()) {
                 requireNoVips();
             }

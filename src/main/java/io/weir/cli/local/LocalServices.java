@@ -58,7 +58,7 @@ public final class LocalServices implements CommandServices {
     private final WarmUp warmUp = new WarmUp();
     private final Map<Desired, TrialLoad> trials = new IdentityHashMap<>();
 
-    /** A warning for each file of allowed or denied client addresses that was unusable at startup. */
+    /** One warning for each client allow list or deny list whose file was unusable at startup. */
     private List<String> listWarnings = List.of();
 
     @Override
@@ -155,8 +155,9 @@ public final class LocalServices implements CommandServices {
     }
 
     /**
-     * Adds the error that the data path is too small, unless the configuration already has errors. Existing errors take
-     * precedence, because a start reports them first, and because they name the line if there are too many SNI routes.
+     * Adds the error that the configuration is too large for the data path, unless there are already other errors.
+     * Those take precedence for two reasons: a starting node reports them first, and the error for too many SNI routes
+     * has a line number.
      */
     private static Configuration refusedFor(String shortage, Configuration read) {
         return read.refusals().isEmpty()
@@ -243,7 +244,7 @@ public final class LocalServices implements CommandServices {
             if (desired.settings().control().adminApi().enabled()) {
                 AdminServer.requireFiles(desired.settings().control().adminApi());
             }
-            // Load the admin server's classes in the background, using a CPU that is idle while the kernel zeroes the
+            // Load the admin server's classes in the background. Another CPU is idle while the kernel zeroes the BPF
             // maps.
             CompletableFuture<Void> classes =
                     desired.settings().control().adminApi().enabled()
@@ -262,7 +263,7 @@ public final class LocalServices implements CommandServices {
         }));
     }
 
-    /** Starts the node. If host names do not resolve, the error gives their lines in the file. */
+    /** Starts the node. If host names do not resolve, the error gives their line numbers in the configuration file. */
     private static Node started(RunRequest request) {
         try {
             return Node.start(request.desired(), request.file());

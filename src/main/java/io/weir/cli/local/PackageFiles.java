@@ -34,7 +34,6 @@ public final class PackageFiles {
         Files.writeString(directory.resolve("tables"), AbiCheck.hash() + "\n");
     }
 
-    /** The manual page of the configuration file. */
     private static String manualPage() {
         StringBuilder page =
                 new StringBuilder(".TH WEIR.EDN 5\n.SH NAME\nweir.edn \\- configuration of weir(8)\n.SH DESCRIPTION\n"

@@ -9,7 +9,7 @@ import io.weir.cli.client.NodeClient;
 import java.util.List;
 import java.util.Optional;
 
-/** Explains why a VRRP backup has no traffic to show. */
+/** Tells the user that this node is a VRRP backup, and therefore has no traffic to show. */
 public final class BackupNote {
 
     private BackupNote() {}

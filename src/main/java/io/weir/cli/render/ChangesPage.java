@@ -7,7 +7,6 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.Map;
 
-/** Prints the changes of a configuration, one line each. */
 public final class ChangesPage {
 
     private ChangesPage() {}

@@ -45,7 +45,7 @@ public final class ConfigurationSummary {
         return routes == 0 ? "" : " with " + Plural.of(routes, "SNI route");
     }
 
-    /** Warns of listeners without an address if IP forwarding is on, because they also capture routed traffic. */
+    /** If IP forwarding is on, warns of listeners that have no address, because they also capture routed traffic. */
     public static List<String> warnings(Desired desired) {
         return forwardsPackets()
                 ? desired.proxies().stream()

@@ -61,7 +61,7 @@ public final class ConnectionPrinter {
             this.width = heading.length();
         }
 
-        /** Hides the column until a row is printed for which {@code needed} is true. */
+        /** Hides the column until {@code needed} is true for a printed row. */
         Column onlyIf(Predicate<ConnectionView> needed) {
             neededBy = needed;
             visible = false;

@@ -5,7 +5,6 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Prints the drains that the admin API lists. */
 public final class DrainRows {
 
     private DrainRows() {}

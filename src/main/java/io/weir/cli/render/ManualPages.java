@@ -125,7 +125,6 @@ public final class ManualPages {
         return command.getHelp().synopsis(0).replaceAll("\\s+", " ").strip();
     }
 
-    /** The first paragraph of a description. */
     private static String summary(CommandSpec spec) {
         return String.join("\n", spec.usageMessage().description())
                 .split("\n\n")[0]

@@ -105,7 +105,7 @@ public record NodeStatus(
         node.interfaces().stream()
                 .filter(row -> !node.attachedInterfaces().contains(row.name()))
                 .forEach(row -> out.println("warning: " + row.name() + " is not attached: " + row.why()));
-        // A peer that shuts down cleanly raises no alert, so point out here that this node has no peers left.
+        // Point out that this node has no peers left. No alert says so if the peers have shut down cleanly.
         ClusterView peers = ViewReader.read(cluster, ClusterView.class);
         if (peers.clusterSize() == 1 && peers.status().equals("running")) {
             out.println(

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 /** A table of text. Each column is as wide as its longest cell, and numbers are aligned to the right. */
 public final class Table {
 
-    /** The usual width of a terminal, which also keeps lines of a log readable. */
+    /** The maximum line length. It is the usual width of a terminal, and also suits log files. */
     public static final int WIDTH = 80;
 
     /** The minimum width of a wrapped column. With less, each line would hold only one word. */

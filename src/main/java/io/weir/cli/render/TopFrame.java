@@ -16,9 +16,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * One page of {@code weir top}: the traffic between two samples. With {@code --json}, this record is printed as it is.
+ * One page of {@code weir top}: the traffic between two samples. With {@code --json}, this record is printed as JSON.
  *
- * @param failedWithoutTargetPerSec by proxy, the rate of connections that failed before a target was chosen
+ * @param failedWithoutTargetPerSec for each proxy, the rate of connections that failed before a target was chosen
  */
 public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTargetPerSec) {
 
@@ -27,7 +27,6 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
 
     private static final TargetRow NEW_TARGET = ViewReader.read(MissingNode.getInstance(), TargetRow.class);
 
-    /** A snapshot of the traffic counters. */
     public record Sample(long nanos, List<TargetRow> targets, Map<String, Long> failedWithoutTarget) {
 
         public static Sample at(NodeClient node) {
@@ -42,7 +41,7 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
         }
     }
 
-    /** Computes the rates between two samples. A target that several routes of one proxy use gets one row. */
+    /** Computes the rates between two samples. A target gets one row per proxy, even if several routes use it. */
     public static TopFrame between(Sample before, Sample now) {
         Map<List<String>, TargetRow> old = new HashMap<>();
         before.targets().forEach(row -> old.putIfAbsent(row.key(), row));

@@ -6,10 +6,10 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /**
- * One row of {@code weir top}: a target's traffic in one proxy. With {@code --json}, it is printed as it is.
+ * One row of {@code weir top}: a target's traffic in one proxy. With {@code --json}, this record is printed as JSON.
  *
- * @param effectiveWeight the target's current weight; if several routes use the target, the first one counts
- * @param reason the reason for that weight
+ * @param effectiveWeight the target's current weight; if several routes use the target, its weight in the first route
+ * @param reason the reason for the effective weight
  * @param active the number of open connections
  * @param packetsPerSec the packet rate of both directions together
  */

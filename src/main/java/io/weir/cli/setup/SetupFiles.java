@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The files that a setup creates. Compares them with the existing files, and writes them. */
+/** The files that {@code weir setup} creates. This class compares them with the existing files, and writes them. */
 public final class SetupFiles {
 
     private static final int KEY_BYTES = 32;
@@ -70,8 +70,8 @@ public final class SetupFiles {
     /**
      * Creates the files of a host on which Weir replaces another load balancer.
      *
-     * @param fixedAddresses this host's static addresses. Using one as a VIP is risky, as the VRRP master would add it
-     *     too.
+     * @param fixedAddresses this host's static addresses. Such an address is risky as a VIP, because the peer would
+     *     also add it while the peer is the VRRP master.
      */
     SetupFiles(
             Path etc,
@@ -180,8 +180,8 @@ public final class SetupFiles {
 
     private void findWarnings(CommandServices services, Desired desired) {
         warnings.clear();
-        // Skip these warnings on a host that joins a cluster. It will run the cluster's current configuration, which
-        // may differ from the file that it received.
+        // Skip the warnings about this host if it joins a cluster. The host will run the cluster's current
+        // configuration, which may differ from the file that it received.
         if (replacedProgram.isPresent() && keys.isEmpty()) {
             services.risksOnHost(desired).forEach(risk -> warnings.add("warning: " + risk));
         }
@@ -226,7 +226,7 @@ public final class SetupFiles {
         return withKeyring("write ", lines);
     }
 
-    /** The output of {@code diff -u}. */
+    /** Returns the changes to the files, in the format of {@code diff -u}. */
     public List<String> difference() {
         List<String> lines = new ArrayList<>();
         drafts.stream().filter(Draft::isChanged).forEach(draft -> lines.addAll(difference(draft)));
@@ -276,7 +276,7 @@ public final class SetupFiles {
         }
     }
 
-    /** Writes the files, and returns one line for each. */
+    /** Writes the files, and returns a one-line message for each. */
     public List<String> write(CommandServices services) {
         List<String> written = new ArrayList<>();
         SetupRecord record = SetupRecord.read(etc);

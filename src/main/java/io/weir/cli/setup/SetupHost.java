@@ -66,7 +66,10 @@ public final class SetupHost implements Network {
         });
     }
 
-    /** Whether this is /etc/bird, owned by the user bird as on Debian. Weir writes to no other user's directory. */
+    /**
+     * Whether the directory is /etc/bird and belongs to the user bird, as on Debian. This is the only directory of
+     * another user that Weir writes to.
+     */
     private static boolean isBirds(Path directory) throws IOException {
         return directory.endsWith("bird")
                 && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)
@@ -102,7 +105,7 @@ public final class SetupHost implements Network {
         return String.valueOf(file.getFileName());
     }
 
-    /** Backs up a file, keeping its owner and mode because it may hold a password. Never overwrites a backup. */
+    /** Backs up a file with the same owner and mode, because it may hold a password. Never overwrites a backup. */
     private static void keep(Path file) throws IOException {
         Path copy = placeOfCopy(file);
         if (!Files.exists(copy)) {

@@ -23,8 +23,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Prompts for the values that were not given as options of {@code weir setup}, until the setup is valid. An invalid
- * answer is asked for again, but an invalid option ends the command.
+ * Prompts for the values that were not given as options of {@code weir setup}, until the setup is valid. After an
+ * invalid answer the question is repeated, but an invalid option ends the command.
  */
 public final class SetupQuestions {
 
@@ -129,7 +129,7 @@ public final class SetupQuestions {
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, refusal.lines());
             }
-            // If the same error occurs again, prompt for the next of the values that may have caused it.
+            // Several answers may have caused the error. Each time it recurs, ask for the next one of them.
             repeats = refusal.equals(last) ? repeats + 1 : 0;
             last = refusal;
             refusal.lines().forEach(out::println);
@@ -173,8 +173,8 @@ public final class SetupQuestions {
     }
 
     /**
-     * Whether the user may be prompted to correct this value after an error. That includes the interface, which is
-     * prompted for only if it cannot be derived from the host's addresses.
+     * Whether to prompt the user to correct this value after an error. The interface is normally derived from the
+     * host's addresses, so the user is prompted for it only after an error.
      */
     private boolean mayCorrect(Part part) {
         return answers.containsKey(part) || (part == Part.INTERFACE && isUnset(part) && !answers.isEmpty());
@@ -209,7 +209,7 @@ public final class SetupQuestions {
         }
     }
 
-    /** Creates the error for input that has ended. If nothing was answered, the error names a required option. */
+    /** Creates the error for the end of input. If the user gave no answer at all, it names a missing option. */
     private CommandFailure unanswered(Question question) {
         Question missing = question.defaults().isEmpty() ? question : Question.of(Part.TARGETS);
         return new CommandFailure(
@@ -266,7 +266,7 @@ public final class SetupQuestions {
                 .map(SetupQuestions::address);
     }
 
-    /** Parses an address. A prefix length gets a helpful error, because users copy from {@code ip address}. */
+    /** Parses an address. Users may paste a prefix length from {@code ip address}, so that gets its own error. */
     private static IpAddress address(String word) {
         if (word.matches(".+/[0-9]+")) {
             throw new IllegalArgumentException("'" + word + "' has a prefix length: write the address alone, "

@@ -28,7 +28,7 @@ final class SetupRecord {
 
     private static final String HEADER = "weir-setup 1";
 
-    /** The only files that the record may name. They are restricted because the undo runs as root. */
+    /** The only files that the record may name. The list is fixed because {@code weir setup --undo} runs as root. */
     private static final String FILES =
             "(weir/weir\\.edn|weir/keyring|weir/addresses|keepalived/keepalived\\.conf|bird/bird\\.conf)";
 
@@ -87,7 +87,7 @@ final class SetupRecord {
         return etc.resolve("weir/setup-record");
     }
 
-    /** Maps each changed file to its backup, which is empty if setup created the file. */
+    /** Maps each changed file to the path of its backup. The value is empty if setup created the file. */
     Map<Path, Optional<Path>> copies() {
         return Collections.unmodifiableMap(copies);
     }

@@ -107,7 +107,8 @@ public final class SetupUndo {
     /**
      * Runs all steps of the undo. It continues after a failed command, because a half-restored host serves no clients.
      *
-     * @param runsCommands false to restore only the files, because they are outside /etc and no service reads them
+     * @param runsCommands whether to run commands as well as restore files. It is false if the files are outside /etc,
+     *     where no service reads them.
      * @return the exit code
      */
     public int run(CommandServices services, boolean runsCommands, PrintWriter out) {
@@ -136,8 +137,8 @@ public final class SetupUndo {
     }
 
     /**
-     * Restores a file from its backup by renaming. A rename keeps owner and permissions, and does not follow a symlink
-     * that BIRD's user may have placed in its own directory.
+     * Restores a file by renaming its backup. A rename keeps the owner and permissions. It also does not follow
+     * symlinks, which BIRD's user could have placed in BIRD's directory.
      */
     private static void restore(Path file, Optional<Path> copy) {
         try {

@@ -52,7 +52,7 @@ public final class Switchover {
         return new Import.Host(services.network().hostName(), services::environment, services::errors);
     }
 
-    /** Creates the files for a host that imports its old load balancer's configuration, with or without a peer. */
+    /** Creates the files from the imported configuration of the old load balancer. The host may have a peer. */
     public SetupFiles files(Optional<IpAddress> peer, boolean isShared) {
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("dns-cache-path", "\"/var/lib/weir/dns\"");
@@ -88,7 +88,7 @@ public final class Switchover {
                 .toList();
     }
 
-    /** The files for a host that joins a cluster, with the cluster's configuration and keys. */
+    /** Creates the files for a host that joins a cluster, using the cluster's configuration and keys. */
     public SetupFiles filesForJoining(String configuration, String keys) {
         return files(configuration, true, Optional.of(keys), List.of());
     }
@@ -99,7 +99,7 @@ public final class Switchover {
                 etc, configuration, vrrp.map(VrrpFile::text), hasPeer, keys, imported.dialect(), fixedAddresses);
     }
 
-    /** Lists both hosts as cluster seeds, because a host that joins later gets a copy of this configuration. */
+    /** Lists both this host and its peer as cluster seeds, because the peer later gets a copy of this configuration. */
     private String seeds(IpAddress peer) {
         Optional<IpAddress> own =
                 network.addressTowards(peer, vrrp.map(VrrpFile::addresses).orElse(List.of()));

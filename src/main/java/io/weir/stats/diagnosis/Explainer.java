@@ -69,7 +69,6 @@ final class Explainer {
         this.prediction = prediction;
     }
 
-    /** @param failures descriptions of this client's recent failures */
     Explanation explanation(String arrival, Function<NodeId, String> nameOf, List<String> failures) {
         Optional<ProxyStatus> proxy =
                 prediction.proxy().map(snapshot.proxyNames()::get).flatMap(snapshot::proxy);

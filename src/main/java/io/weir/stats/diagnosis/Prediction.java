@@ -48,7 +48,7 @@ public record Prediction(
     public record Recorded(String state, Duration age, Duration idle, Optional<NodeId> owner) {
 
         /**
-         * The state of a connection that has ended. In that case, the prediction is for a new connection from its port.
+         * The state of a connection that has ended. The prediction then applies to a new connection from the same port.
          */
         public static final String CLOSED = "closed";
 
