@@ -11,8 +11,8 @@ import java.util.List;
 final class Ahead {
 
     /**
-     * Raises the priority of the whole session. With autogroup scheduling, {@code nice} alone only counts within a
-     * session (sched(7)).
+     * A script that raises the priority of the whole process session. With autogroup scheduling, {@code nice} only
+     * ranks a process within its own session (sched(7)).
      */
     private static final String AHEAD_OF_OTHER_SESSIONS =
             "if [ -e /proc/self/autogroup ]; then echo -10 >/proc/self/autogroup; fi; exec \"$@\"";

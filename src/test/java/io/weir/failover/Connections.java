@@ -32,7 +32,8 @@ import java.util.concurrent.locks.LockSupport;
 public final class Connections {
 
     /**
-     * How many connections are opened at once. Limited because a host can accept only so many simultaneous handshakes.
+     * The number of connections that are opened at once. A host can accept only a limited number of simultaneous
+     * handshakes.
      */
     private static final int AT_ONCE = 8;
 
@@ -133,7 +134,8 @@ public final class Connections {
             Talk talk = talk(Kind.YOUNG, now);
             young.add(talk);
             survey.attempted(talk);
-            // The lifetime counts from the scheduled start, so a late start cannot exceed the YOUNG connection limit.
+            // Count the lifetime from the scheduled start. Otherwise late starts could raise the number of short
+            // connections above YOUNG.
             room.wheel().at(nextYoung + lifetime(), _ -> retire(talk));
         }
     }

@@ -10,7 +10,7 @@ final class Lateness {
 
     private final List<List<Late>> byProcessor = new ArrayList<>();
 
-    /** When the process should have run, and when it did. */
+    /** A scheduling delay. The process should have run at {@code due}, but ran at {@code ran}. */
     record Late(Instant due, Instant ran) {
 
         Duration length() {
@@ -38,7 +38,7 @@ final class Lateness {
         return longest(byProcessor.stream().flatMap(List::stream).toList());
     }
 
-    /** The longest time for which all processors were late together. */
+    /** Returns the longest period in which all processors were stalled at the same time. */
     synchronized Duration longestOfAll() {
         List<Late> common = byProcessor.getFirst();
         for (List<Late> other : byProcessor.subList(1, byProcessor.size())) {

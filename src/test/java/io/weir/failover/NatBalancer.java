@@ -137,7 +137,7 @@ public final class NatBalancer implements Balancer {
         }
     }
 
-    /** The number of connections in a cache of a host's daemon; -1 if it gives no answer. */
+    /** Returns the number of connections in one of conntrackd's caches, or -1 if conntrackd does not answer. */
     private static long known(Path files, String cache) {
         String said = Run.command(
                 "sh", "-c", "conntrackd -C " + files.resolve("conntrackd.conf") + " -s 2>/dev/null || true");

@@ -21,7 +21,7 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         PUSH,
         /** Connections opened between 1 s and 0.1 s before the measurement started. */
         YOUNG,
-        /** Connections opened in the last 0.1 s before the measurement started, or later but before the event. */
+        /** Connections that were opened before the event, but at most 0.1 s before the measurement started. */
         YOUNGEST
     }
 

@@ -146,14 +146,17 @@ public final class Rack implements AutoCloseable {
         in(role, queue(device));
     }
 
-    /** The command that adds a transmit queue. Since Linux 6.16, it holds frames while the veth peer's ring is full. */
+    /**
+     * Returns the command that adds a transmit queue to a veth. Since Linux 6.16, this queue holds frames while the
+     * peer's ring buffer is full.
+     */
     private static String queue(String device) {
         return "tc qdisc replace dev " + device + " root pfifo limit " + QUEUED;
     }
 
     /**
-     * Removes the VIP from all hosts, and spreads the packets of the client and of the backend over these hosts by addresses and
-     * ports. Each direction has its own hash, as with several routers (ECMP).
+     * Removes the VIP from all hosts, and spreads the traffic over the given hosts by ECMP. The client and the backend
+     * each hash addresses and ports on their own, as two separate routers would.
      */
     public void spread(Place... over) {
         for (String role : List.of(CLIENT, BACKEND)) {
@@ -253,7 +256,7 @@ public final class Rack implements AutoCloseable {
         return places.stream().filter(other -> other != place).toList();
     }
 
-    /** Runs a shell line inside a host, which must succeed, and returns its output. */
+    /** Runs a shell command on a host and returns its output. The command must succeed. */
     public String in(String role, String line) {
         return namespaces.in(role, line);
     }

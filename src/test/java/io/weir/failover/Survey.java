@@ -29,7 +29,7 @@ final class Survey {
     /** A connect time above this means that the first SYN was lost, because TCP retransmits it after one second. */
     private static final long UNANSWERED = SECOND * 9 / 10;
 
-    /** The interval between test requests, each of which is sent on the next idle connection. */
+    /** The interval between test requests. Each request is sent on the next idle connection. */
     private static final long PROBE_EVERY = TimeUnit.MICROSECONDS.toNanos(250);
 
     /** The groups of connections that are idle unless the test sends a request. */
@@ -69,7 +69,8 @@ final class Survey {
     }
 
     /**
-     * Adds the connections that were established before the event at the given time, including those that broke later.
+     * Records the time of the event. The measurement then includes all connections that were established before that
+     * time, even if they broke later.
      */
     boolean struck(long at) {
         Map<Boolean, List<Talk>> before = attempts.stream()

@@ -177,7 +177,7 @@ public final class Vigil implements AutoCloseable {
         return millis(gaps.stream().map(AdvertGaps::heard));
     }
 
-    /** The longest delay of the process with the highest priority on one processor. */
+    /** Returns the longest time for which any single CPU was stalled. */
     public double lateMillis() {
         return millis(Stream.of(lateness.longest()));
     }

@@ -124,7 +124,10 @@ public final class WeirBalancer implements Balancer {
                 .containsAll(List.of("lb_cluster_nodes_total{state=\"alive\"} " + alive, "lb_cluster_in_sync 1"));
     }
 
-    /** The 99th percentile of the delay until peers have a new connection, over the last minute, in milliseconds. */
+    /**
+     * Returns the time needed to replicate a new connection to the peers, in milliseconds. The value is the 99th
+     * percentile of the last minute.
+     */
     public double lag99() {
         String name = "lb_sync_lag_seconds{percentile=\"99\"} ";
         return metrics().stream()

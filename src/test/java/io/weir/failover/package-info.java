@@ -1,5 +1,6 @@
 /**
- * The failover drill: load balancers whose VIPs keepalived moves, in network namespaces, and a client that holds connections
- * through them and checks every byte. Used by the benchmarks and by tests in {@code lab}.
+ * The failover test ("drill"). Load balancers run in network namespaces, and keepalived moves their VIPs. A client
+ * keeps connections open through the load balancers and checks every byte. The benchmarks and the tests in {@code lab}
+ * use this package.
  */
 package io.weir.failover;

@@ -120,8 +120,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void full_NAT_connections_survive_route_changes_while_the_node_that_owns_their_source_address_is_up()
-            throws Exception {
+    void full_NAT_connections_survive_route_changes_if_their_source_address_is_on_a_running_node() throws Exception {
         try (RoutedCluster cluster = started("full-nat", 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             long ofOne = cluster.rack()
@@ -144,7 +143,7 @@ class BgpTest {
             Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
-                    .isCloseTo(CONNECTIONS - ofOne, within(4L)); // ofOne may include health checks
+                    .isCloseTo(CONNECTIONS - ofOne, within(4L)); // the node's count may include health checks
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
                     outcome.survivors(), outcome.total(), ofOne);
@@ -167,8 +166,8 @@ class BgpTest {
     }
 
     /**
-     * Drains one of the two servers. A packet that has lost its flow record then goes to the other server, which breaks
-     * the connection and fails the test.
+     * Drains one of the two servers, so that the test detects lost flow records. Without its record, a connection to
+     * the drained server would move to the other server and break.
      */
     private static void drain(RoutedCluster cluster, Place at) {
         Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * Tests real NIC drivers instead of veth, in a guest with Debian's kernel. {@code cards.sh} can test more arrangements
- * by hand.
+ * Tests real NIC drivers instead of veth, in a virtual machine with Debian's kernel. To test more combinations, run
+ * {@code cards.sh} manually.
  */
 @LabTest
 @Tag("alone")

@@ -154,8 +154,8 @@ class ChangeStormTest {
         }
 
         /**
-         * Opens a connection from a port that no other open connection uses. The kernel could reuse one port for
-         * several listeners, and a server behind both listeners would then see one connection instead of two.
+         * Opens a connection from a client port that is not in use. The kernel might choose the same client port for
+         * two listeners. If both listeners shared a server, that server could not tell the two connections apart.
          */
         private Optional<Visit> open(int port) throws IOException {
             int then = ledger.now(port);

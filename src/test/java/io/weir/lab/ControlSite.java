@@ -8,7 +8,10 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** A two-arm {@link Site} with a running node, which has the admin API and one proxy, {@code web}, with equal weights. */
+/**
+ * A two-arm {@link Site} with a running node. The node has the admin API enabled. Its only proxy is named {@code web}
+ * and gives all servers the same weight.
+ */
 final class ControlSite implements AutoCloseable {
 
     private static final int TIMEOUT_MS = 300;

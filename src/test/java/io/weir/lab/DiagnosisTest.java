@@ -182,7 +182,7 @@ class DiagnosisTest {
 
     @Test
     @Order(4)
-    void explain_detects_a_client_port_that_another_listener_already_uses_at_the_target() throws IOException {
+    void explain_detects_a_client_port_conflict_between_two_listeners_that_share_a_target() throws IOException {
         for (int port = 26_000; port < 26_008; port++) {
             site.lab().closes(from(port, 91)).ask();
 
@@ -281,7 +281,7 @@ class DiagnosisTest {
 
     @Test
     @Order(7)
-    void explain_reports_traffic_shares_routes_and_the_rule_that_refuses() {
+    void explain_reports_traffic_shares_routes_and_the_reason_for_a_refusal() {
         assertThat(explain(Site.CLIENT_V4, "80").path("shares").toString())
                 .isEqualTo(
                         "[{\"target\":\"10.80.1.2:80\",\"percent\":75.0},{\"target\":\"10.80.2.2:80\",\"percent\":25.0}]");

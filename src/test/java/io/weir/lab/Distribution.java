@@ -44,8 +44,8 @@ record Distribution(List<Integer> counts, List<Integer> weights) {
     }
 
     /**
-     * The probability of a chi-square at least this high if the program follows the weights. Exact for three servers: with two
-     * degrees of freedom, the upper tail of the distribution is exp(-x/2).
+     * Returns the p-value of the chi-square test, assuming that Weir follows the weights. The formula is exact for
+     * three servers: with two degrees of freedom, the upper tail of the distribution is exp(-x/2).
      */
     double probability() {
         if (weights.size() != 3) {

@@ -19,7 +19,7 @@ final class Echo {
         this.megabytes = megabytes;
     }
 
-    /** Starts the server on {@link Site#ECHO_PORT} of the host, both families. */
+    /** Starts the echo server on {@link Site#ECHO_PORT}, for IPv4 and IPv6. */
     static Echo serve(Host host, int megabytes) {
         host.start("socat", "TCP6-LISTEN:" + Site.ECHO_PORT + ",ipv6only=0,fork,reuseaddr", "EXEC:cat");
         Path sent = host.lab().file("echo-" + megabytes);

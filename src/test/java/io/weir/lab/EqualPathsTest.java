@@ -46,8 +46,8 @@ class EqualPathsTest {
                 Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
                 List<String> seen = new ArrayList<>();
                 seen.add(move(client, "to the other one alone", () -> rack.spread(Place.TWO)));
-                // Keep sending. A node hands a flow over only when its peer has seen a packet that is two seconds newer
-                // than the node's own last packet.
+                // Keep sending, because a node does not hand a flow over to its peer immediately. The peer's last
+                // packet must be two seconds newer than the node's own last packet.
                 Await.until("the first node has given them up", () -> {
                     client.mark();
                     allAnswer(client);

@@ -92,7 +92,7 @@ class FaultTest {
         }
     }
 
-    /** The number of connections as the command line reads it from the kernel. */
+    /** Returns the number of connections that {@code weir connections} lists. */
     private static int connections(Weir weir) {
         return (int) weir.ask("connections", "--json").stream()
                 .filter(line -> line.contains("\"client\""))

@@ -108,7 +108,7 @@ class FullNatChangeTest {
     }
 
     @Test
-    void udp_flows_switch_to_the_new_source_address_when_theirs_is_replaced() throws IOException {
+    void udp_flows_switch_to_the_new_source_address_when_the_old_address_is_replaced() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             Backend.start(office.container, "container", Site.SERVER_PORT);
             office.run(Office.proxies(Site.PORT, Office.CONTAINER, Site.SERVER_PORT, ":mode :full-nat"), "");

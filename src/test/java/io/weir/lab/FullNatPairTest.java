@@ -66,7 +66,10 @@ class FullNatPairTest {
         }
     }
 
-    /** Returns the source ports of the backend's connections from the source addresses. Health checks use other addresses. */
+    /**
+     * Returns the NAT source ports that the backend sees. Health checks are excluded, because they do not use the NAT
+     * source addresses.
+     */
     private static Set<Integer> sourcePorts(Drill drill, int port) {
         return drill.rack()
                 .in(

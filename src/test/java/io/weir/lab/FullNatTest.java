@@ -69,7 +69,7 @@ class FullNatTest {
         office.close();
     }
 
-    /** Checks the server and the source address that it sees, over TCP and UDP in both families. */
+    /** Checks which server answers and which source address it sees. Covers TCP and UDP over IPv4 and IPv6. */
     private static void assertSeen(Host from, int port, String server, At source) throws IOException {
         for (String vip : Office.VIP.both()) {
             for (Conversation open : List.of(Conversation.tcp(from, vip, port), Conversation.udp(from, vip, port))) {
@@ -83,7 +83,7 @@ class FullNatTest {
     }
 
     @Test
-    void a_target_in_the_local_subnet_sees_the_VIP_as_the_source_of_every_client() throws IOException {
+    void a_target_in_the_local_subnet_sees_the_VIP_as_the_source_address_for_every_client() throws IOException {
         for (Host from : List.of(office.client, office.neighbour, office.near)) {
             assertSeen(from, TO_NEAR, "near", Office.VIP);
         }

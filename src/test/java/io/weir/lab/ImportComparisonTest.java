@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The comparison behind {@code ./weir compare}. */
+/** Tests {@link ImportComparison}, which implements {@code ./weir compare}. */
 @LabTest
 class ImportComparisonTest {
 

@@ -137,7 +137,10 @@ class ImportLabTest {
         }
     }
 
-    /** Starts a server whose replies are routed through the balancer, except replies from the direct routing VIP. */
+    /**
+     * Starts a server that routes its replies through the balancer. Replies from the VIP of direct server return bypass
+     * the balancer.
+     */
     private static List<MockServer> serve(Host host, String name, String address) {
         host.run("""
                 sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2 net.ipv4.conf.all.accept_redirects=0 net.ipv4.conf.eth0.accept_redirects=0

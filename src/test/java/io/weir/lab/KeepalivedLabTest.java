@@ -84,7 +84,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(3)
-    void the_new_macvlan_forwards_after_keepalived_restarts() throws IOException {
+    void the_new_macvlan_interface_forwards_packets_after_keepalived_restarts() throws IOException {
         keepalived.stop();
         Await.until("the macvlan is gone", () -> !lb.run("ip -br link").contains("vrrp.90"));
         lb.run("mkfifo -m 666 " + run.resolve("vrrp") + " || true"); // the node may have created the FIFO already

@@ -48,8 +48,8 @@ public record Link(Host host, String device, Host other, String otherDevice) {
     }
 
     /**
-     * Attaches a pass-all XDP program to the first end. A veth delivers frames sent by XDP_TX only if the receiving end
-     * has an XDP program; for redirected frames, GRO is enough.
+     * Attaches an XDP program that passes all frames to {@code device}. A veth needs such a program to receive frames
+     * that its peer sends by XDP_TX. For redirected frames, GRO is enough.
      */
     public Link takesFramesOfXdpTx() {
         Path program = host.lab().file("pass.o");

@@ -135,7 +135,7 @@ class LocalClientsTest {
         }
     }
 
-    /** A program that connects to localhost tries ::1 first, and must not wait there. */
+    /** A client of localhost tries ::1 first. A prompt refusal lets the client fall back to 127.0.0.1. */
     @Test
     @Order(4)
     void a_loopback_client_that_is_denied_or_has_no_target_of_its_family_is_refused_at_once() {

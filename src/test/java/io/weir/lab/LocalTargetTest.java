@@ -31,7 +31,10 @@ class LocalTargetTest {
     private static final List<String> ADDRESSES =
             List.of("127.0.0.1", "192.0.2.1", "10.80.1.1", "2001:db8::1", "fd80:1::1");
 
-    /** Linux accepts ::1 only from the loopback interface, and only TC can pass a packet to it. */
+    /**
+     * Returns the target addresses to test. Only TC can reach ::1, because Linux accepts that address only on the
+     * loopback interface, and XDP cannot redirect to that interface.
+     */
     private static List<String> addresses(XdpMode mode) {
         return mode == XdpMode.TC
                 ? Stream.concat(ADDRESSES.stream(), Stream.of("::1")).toList()

@@ -32,8 +32,8 @@ import javax.net.ssl.SSLContext;
 final class MockServer implements AutoCloseable {
 
     /**
-     * The prefix of an answer. The server's name, the source address, and the version and client of any PROXY header
-     * follow.
+     * The prefix of an answer. It is followed by the server's name and the source address. If there was a PROXY header,
+     * the answer also has the header's version and client address.
      */
     static final String ANSWER = "X-Server: ";
 
@@ -59,7 +59,10 @@ final class MockServer implements AutoCloseable {
     /** One step of a check's dialogue. */
     private record Reply(boolean followsRequest, String text) {}
 
-    /** A received request. {@code header} has the version and client of its PROXY header, or is empty. */
+    /**
+     * A received request. {@code header} holds the version and the client address from the PROXY header. It is empty if
+     * there was no PROXY header.
+     */
     private record Request(String header, String text) {}
 
     private final String name;
@@ -104,7 +107,7 @@ final class MockServer implements AutoCloseable {
         });
     }
 
-    /** The method, path and PROXY version of each HTTP check so far. */
+    /** Returns the method, path and PROXY protocol version of each HTTP health check received so far. */
     Set<String> httpChecks() {
         return Set.copyOf(httpChecks);
     }
@@ -135,7 +138,7 @@ final class MockServer implements AutoCloseable {
                 check(socket, request, rest);
             }
         } catch (IOException gone) {
-            // Checks close or reset their connection as soon as they have their answer.
+            // A health check closes or resets its connection as soon as it has the answer.
         }
     }
 

@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import java.util.Random;
 import java.util.zip.CRC32C;
 
-/** nginx on a host, for both families. It serves the lab's files and sends its name in the header {@code X-Server}. */
+/**
+ * Runs nginx on a host, for IPv4 and IPv6. nginx serves the lab's files and sends the host's name in the header {@code
+ * X-Server}.
+ */
 final class Nginx {
 
     static final int PORT = 8081;

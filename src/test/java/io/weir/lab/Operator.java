@@ -66,7 +66,7 @@ final class Operator {
 
     /**
      * The current state of the proxy on one port. {@code drained}, {@code down} and {@code cut} are bit masks with one
-     * bit per server.
+     * bit per server. {@code cut} marks the servers with an open circuit breaker.
      *
      * @param weights the weight of each server; all are 0 if the port has no proxy
      */

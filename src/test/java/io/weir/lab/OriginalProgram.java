@@ -39,8 +39,8 @@ final class OriginalProgram {
     }
 
     /**
-     * Adapts a file for HAProxy. Versions since 1.6 reject an address in a section's first line, and a high maxconn
-     * needs more open files than a test may have.
+     * Adapts a configuration file so that HAProxy can run it. Since version 1.6, HAProxy rejects an address in a
+     * section's first line. A high maxconn is lowered, because it would exceed the test's limit on open files.
      */
     private static String forHaproxy(String text) {
         return text.replaceAll(OF_HAPROXY, "")

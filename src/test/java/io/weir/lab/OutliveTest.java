@@ -129,7 +129,7 @@ class OutliveTest {
         return desired(shares(others));
     }
 
-    /** Equal weights for the named servers, with the sum 100, and 0 for the others. */
+    /** Returns weights that add up to 100. The named servers get equal shares, and the other servers get 0. */
     private static int[] shares(Set<String> servers) {
         int[] weights = new int[3];
         int left = 100;

@@ -126,7 +126,7 @@ class PoolTest {
     @ParameterizedTest
     @ValueSource(ints = {8003, 8004, 8005})
     @Order(1)
-    void retries_hide_a_dead_server_from_new_connections_without_health_checks(int port) {
+    void retries_hide_a_dead_server_from_clients_even_if_there_are_no_health_checks(int port) {
         List<Backend> servers = serve(port, 1, 2, 3);
         assertThat(answers(port, 60)).containsOnly("web1", "web2", "web3");
 

@@ -44,7 +44,7 @@ record Postgres(Host host, Path data) {
         host.run(line(command));
     }
 
-    /** A shell line that runs one of the server's programs as its user. */
+    /** Returns a shell command that runs a PostgreSQL program as the user postgres. */
     static String line(String command) {
         return "cd /; PATH=$(echo /usr/lib/postgresql/*/bin | tr ' ' :):$PATH exec setpriv --reuid postgres --regid postgres --init-groups "
                 + command;

@@ -83,7 +83,7 @@ public final class Program implements AutoCloseable {
         return end.output();
     }
 
-    /** Waits for a line on either stream. Fails if the process ends without it. */
+    /** Waits for a matching line on stdout or stderr. Fails if the process exits without printing such a line. */
     String await(Predicate<String> wanted) {
         return await(wanted, Await.LONG);
     }

@@ -234,7 +234,10 @@ class ProxyProtocolTest {
         assertThat(losing.run("nft list chain inet loss once")).containsPattern("packets ([89]|\\d\\d+) ");
     }
 
-    /** The server uses SYN cookies, and accepts nothing until its queue has overflowed and headers were dropped. */
+    /**
+     * The server uses SYN cookies. It accepts no connection until its accept queue has overflowed and its kernel has
+     * dropped PROXY headers.
+     */
     @Test
     @Order(6)
     void a_burst_of_connections_succeeds_even_if_the_server_backlog_overflows() throws Exception {

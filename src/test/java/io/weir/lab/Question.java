@@ -58,7 +58,8 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
      * Opens connections and counts the answers per server. All connections stay open until the last one is answered, so
      * that least-connections balancing has an effect.
      *
-     * @param gapMs the longest wait for an answer before the next connection starts, so that timeouts overlap
+     * @param gapMs how long to wait for an answer before opening the next connection; this limit lets unanswered
+     *     connections time out in parallel
      */
     SortedMap<String, Integer> ask(Host host, int connections, int gapMs) {
         return host.beside(() -> {

@@ -72,7 +72,10 @@ class RefusingKernelTest {
         return "this kernel, " + KERNEL + ", refuses the program " + program + " (EACCES): install a newer weir";
     }
 
-    /** A command that runs weir with this BPF program made invalid, in addition to those of earlier calls. */
+    /**
+     * Makes a BPF program invalid, and returns a command prefix that makes weir load the invalid version. The changes
+     * of earlier calls stay in effect.
+     */
     private static List<String> refusing(Lab lab, String object, String program) throws IOException {
         Path objects = Files.createDirectories(lab.file("refused").resolve("bpf"));
         Files.write(

@@ -41,7 +41,7 @@ class ReloadTest {
         site.close();
     }
 
-    /** Returns a configuration with these weights, for the servers that answer with their names and for nginx. */
+    /** Returns a configuration with these weights. The weights apply to both the test servers and nginx. */
     private Desired desired(int... weights) {
         Desired names = site.desired(Settings.DEFAULT, weights);
         List<Proxy> proxies = new ArrayList<>(names.proxies());
@@ -66,7 +66,7 @@ class ReloadTest {
     }
 
     @Test
-    void a_download_survives_reloads_that_change_weights_remove_targets_or_are_refused() throws Exception {
+    void a_download_survives_weight_changes_target_removals_and_refused_reloads() throws Exception {
         Nginx.Asset asset = Nginx.asset(site.lab(), "big", 256);
         Download download =
                 Download.start(site.client(), "http://" + Site.VIP_V4 + ":" + FILES_PORT + "/" + asset.name());

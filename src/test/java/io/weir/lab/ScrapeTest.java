@@ -79,7 +79,7 @@ class ScrapeTest {
                 scrapes.incrementAndGet();
             }
         } finally {
-            scrapes.addAndGet(SCRAPES); // ends the traffic also after a failure
+            scrapes.addAndGet(SCRAPES); // stops the clients even if a check has failed
         }
     }
 

@@ -78,7 +78,7 @@ class ServersOnNodesTest {
 
         connect(client, FULL_NAT);
         connect(second.host(), FULL_NAT);
-        connect(first.host(), first.at(), FULL_NAT); // unbound, this client would use the VIP as its source
+        connect(first.host(), first.at(), FULL_NAT); // bind the client, or it would use the VIP as its source
         connect(neighbour, HAIRPIN);
         connect(client, NAT);
         connect(client, DIRECT);
@@ -161,7 +161,8 @@ class ServersOnNodesTest {
     }
 
     /**
-     * Moves the VIPs as VRRP would. The NAT proxy's server on the backup then routes its replies through the master.
+     * Moves the VIPs as VRRP would. Also routes the replies of the new backup's server through the new master, as the
+     * NAT proxy requires.
      */
     private void moveVips(Node from, Node to) {
         from.host().run("ip addr flush dev eth0 to %s; ip addr flush dev eth0 to %s".formatted(VIP.v4(), VIP.v6()));

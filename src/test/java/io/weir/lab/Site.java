@@ -69,7 +69,10 @@ final class Site implements AutoCloseable {
         }
     }
 
-    /** The client on one interface of the load balancer ({@code front}), each server on another ({@code back1} …). */
+    /**
+     * Creates a two-arm site. The client is connected to the load balancer's interface {@code front}. Each server has
+     * its own interface: {@code back1}, {@code back2} and so on.
+     */
     static Site twoArm(int servers, Frames frames) {
         Lab lab = new Lab();
         Host client = lab.host("client");
@@ -210,7 +213,10 @@ final class Site implements AutoCloseable {
         return Endpoint.of(v6.apply(number), SERVER_PORT);
     }
 
-    /** A configuration with both VIPs and the servers of each family. A server with the weight 0 is left out. */
+    /**
+     * Returns a configuration with one proxy for the IPv4 VIP and one for the IPv6 VIP. Servers with the weight 0 are
+     * omitted.
+     */
     Desired desired(Settings settings, int... weights) {
         return new Desired(
                 List.of(

@@ -19,7 +19,10 @@ class SmallHostTest {
     private static final String API = "http://127.0.0.1:8081/api/v1/";
     private static final String LIMIT = "the heap is limited to 124 MiB";
 
-    /** All proxies share fifty targets, whose health checks count towards the heap estimate but never run. */
+    /**
+     * Returns a configuration in which all proxies share fifty targets. The health checks never run, but they count
+     * towards Weir's estimate of its heap usage.
+     */
     private static String config(Weir weir, int proxies) {
         String targets = IntStream.rangeClosed(1, 50)
                 .mapToObj(port -> "{:ip \"192.0.2.9\" :port " + port + " :weight 1}")

@@ -41,7 +41,7 @@ final class SniSite implements AutoCloseable {
         Tenant.start(site.balancer(), "local", LOCAL_PORT);
     }
 
-    /** Starts the node with these further settings. */
+    /** Starts the node with these additional settings. */
     Program run(String settings) {
         Program node = weir.begin("{:proxies [%s %s] :settings {:pin-path \"%s\" :xdp-mode :%s %s}}"
                 .formatted(
@@ -94,7 +94,7 @@ final class SniSite implements AutoCloseable {
         }
     }
 
-    /** A counter of a host's TCP, by its name in nstat. */
+    /** Returns the value of a host's TCP counter. {@code name} is the counter's name in nstat. */
     static long counted(Host host, String name) {
         return Long.parseLong(
                 host.run("nstat -asz " + name + " | awk 'NR > 1 { print $2 }'").strip());

@@ -58,7 +58,7 @@ class SniTest {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void handshakes_for_ten_names_reach_the_right_servers_with_the_client_address(String vip) {
+    void handshakes_for_ten_names_reach_the_right_servers_and_preserve_the_client_address(String vip) {
         List<String> answers = curl(
                         vip,
                         "-Z --parallel-max 8 --parallel-immediate --http1.1 -H 'Connection: close'",

@@ -213,7 +213,7 @@ class SynFloodTest {
                 conversation.seen();
                 succeeded.incrementAndGet();
             } catch (IOException failed) {
-                // a failure shows up as a missing success
+                // Ignore the failure, because the test counts only successful connections.
             }
         }
         return null;

@@ -8,7 +8,8 @@ import java.net.ServerSocket;
 import java.net.Socket;
 
 /**
- * A server without TLS behind an SNI route. It sends its name on one line, then echoes every byte, including the hello.
+ * A server without TLS behind an SNI route. It sends its name on one line, and then echoes every byte, including the
+ * TLS ClientHello.
  */
 final class Tenant {
 

@@ -6,8 +6,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Ten HTTPS servers on a host, for t0.example.com to t9.example.com: the first five by nginx, the others by HAProxy. Each answers
- * with its number, the name that it was asked for, and the client's address and certificate.
+ * Ten HTTPS servers on one host, named t0.example.com to t9.example.com. nginx runs the first five, and HAProxy runs
+ * the others. Each answer contains the server's number, the requested name, and the client's address and certificate.
  */
 final class TlsServers {
 

@@ -33,7 +33,7 @@ class AdoptionTest extends SurroundedTest {
     @EnumSource(Family.class)
     void an_adopted_udp_flow_leaves_an_unavailable_target_even_if_its_timestamp_is_unset(Family family) {
         run(family, story -> {
-            // simulates an unset timestamp: jiffies wrap, so 0 can appear to be in the future for weeks
+            // Simulate an unset timestamp of 0. Jiffies wrap around, so for weeks at a time 0 looks like a future time.
             long meaningless = story.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
                             story,
@@ -94,7 +94,7 @@ class AdoptionTest extends SurroundedTest {
     }
 
     @Test
-    void a_spliced_connection_is_distinguished_from_an_ended_one_with_the_same_start_time() {
+    void a_running_sni_connection_is_not_mistaken_for_an_ended_connection_with_the_same_start_time() {
         run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);

@@ -21,7 +21,10 @@ import io.weir.packet.Hellos.Outcome;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Test cases for connecting to the target after the TLS ClientHello was read: answers, losses, refusals and limits. */
+/**
+ * Test cases for the handshake with the target, which starts once the data path has read the TLS ClientHello. They
+ * cover the target's answers, lost packets, refused connections and limits.
+ */
 final class BindingRows {
 
     private BindingRows() {}

@@ -99,7 +99,7 @@ final class Caller {
         return bytes(from, to).withIdentification(0);
     }
 
-    /** Returns the segments of the given size in which the data path resends the buffered client data to the target. */
+    /** Returns the buffered client data as the data path resends it to the target, in segments of the given size. */
     List<Packet> replay(int size) {
         return IntStream.iterate(0, at -> at == 0 || at < stream.length, at -> at + size)
                 .mapToObj(at -> fed(at, Math.min(stream.length, at + size)))
@@ -243,7 +243,8 @@ final class Caller {
     }
 
     /**
-     * Sends the target's SYN-ACK, then data both ways. Use it if the data path has not acknowledged any client data.
+     * Sends the target's SYN-ACK, and then exchanges data in both directions. Use this method only if the data path has
+     * not acknowledged any client data.
      */
     void isAnswered() {
         replays(confirmed(story.target(synAck())), replay(offeredMss));

@@ -35,12 +35,12 @@ public final class Checksum {
                 .add(protocol);
     }
 
-    /** The checksum for the header, if its checksum field was zero. */
+    /** Returns the checksum of the added bytes. Their checksum field must have been zero. */
     public int value() {
         return ~sum & 0xffff;
     }
 
-    /** Whether the checksum of a header is right, if its checksum field was included. */
+    /** Whether the checksum is valid. The added bytes must include the checksum field. */
     public boolean isRight() {
         return sum == 0xffff;
     }

@@ -24,9 +24,7 @@ final class Conversation {
 
     private static final byte[] RESPONSE = ClientHello.noise(90);
 
-    /**
-     * The parts of the path that a packet can be on. FED is for packets that the data path has injected at its host.
-     */
+    /** The sections of a packet's path. FED holds the packets that the data path has injected into its own host. */
     enum Leg {
         FROM_CLIENT,
         FED,

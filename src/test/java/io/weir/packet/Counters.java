@@ -12,9 +12,9 @@ import java.util.TreeSet;
 /**
  * All counters of the data path, summed over the CPUs.
  *
- * @param reasons packets by reason, without zeros
- * @param targets counters by target and type, without zeros
- * @param connections active confirmed flows by "proxy to target"
+ * @param reasons the number of packets for each reason code; zero counts are omitted
+ * @param targets the counters of each target; zero counts are omitted
+ * @param connections the number of active confirmed flows; the keys have the form "proxy to target"
  * @param flows the number of confirmed flows, including ended flows that expiry has not removed yet
  */
 public record Counters(

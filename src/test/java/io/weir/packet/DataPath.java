@@ -176,13 +176,13 @@ public final class DataPath implements AutoCloseable {
         return hellos;
     }
 
-    /** The table of flows replicated from peers. Changing it can change counters. */
+    /** Returns the table of replicated flows. Discards the cached counters, because the caller may change them. */
     public ShadowTable shadows() {
         last = null;
         return shadows;
     }
 
-    /** Passes a frame to a BPF program as if it arrived on {@code side}. At egress, it leaves towards the clients. */
+    /** Passes a frame to a BPF program as if it arrived on {@code side}. At egress, the frame goes to the clients. */
     public Outcome run(Hook hook, Side side, byte[] frame) {
         return run(hook, side, frame, 0);
     }
@@ -228,7 +228,7 @@ public final class DataPath implements AutoCloseable {
         forgetsSums = forgets;
     }
 
-    /** Enables the queue for out-of-order fragments. Its interface is arbitrary, because test runs transmit nothing. */
+    /** Enables the queue for out-of-order fragments. Any interface will do, because these tests transmit nothing. */
     void openLine() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment line = NodeAbi.WaitingLine.LAYOUT.allocate(arena);

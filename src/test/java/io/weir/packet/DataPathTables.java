@@ -52,7 +52,7 @@ public final class DataPathTables implements AutoCloseable {
 
     private static final int WAY_BITS = 5;
 
-    /** The number of jiffies per unit of {@code flow.hop_checked}. */
+    /** The timestamp {@code flow.hop_checked} counts in units of this many jiffies. */
     private static final int MOMENT = 32;
 
     private final BpfObjects objects;
@@ -120,7 +120,7 @@ public final class DataPathTables implements AutoCloseable {
         return count[0];
     }
 
-    /** A record of the flow table in a copy of its bucket. */
+    /** One flow record. Its memory segments point into a copy of the flow table's bucket. */
     private record Stored(int place, MemorySegment flow, MemorySegment addresses) {
 
         int number(Field field) {

@@ -156,7 +156,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_that_its_client_has_reset_stops_counting_as_active_after_the_closing_timeout(Family family) {
+    void a_flow_stops_counting_as_active_when_the_closing_timeout_passes_after_a_client_rst(Family family) {
         run(family, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
@@ -197,7 +197,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void closing_and_replaced_flows_expire_early_and_are_counted_once(Family family) {
+    void closing_flows_and_replaced_flows_expire_early_and_are_counted_once(Family family) {
         run(family, story -> {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             Packet reset = story.tcp(TARGET, OTHER_CLIENT, RST);
@@ -309,7 +309,7 @@ class ExpiryTest extends SurroundedTest {
             story.exchange();
             story.handshake();
             story.handshake(OTHER_CLIENT, VIP, TARGET);
-            story.asks(story.tcp(CLIENT, VIP, RST)); // unverified, so the flow must be kept
+            story.asks(story.tcp(CLIENT, VIP, RST)); // the RST may be forged, so the flow must be kept
             story.later(Setup.CLOSING_SECONDS + 1);
             story.path().objects().startExpiry();
             await(
@@ -329,7 +329,7 @@ class ExpiryTest extends SurroundedTest {
         run(family, story -> {
             Packet syn = story.syn(CLIENT, VIP);
             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
-            story.asks(story.udp(OTHER_CLIENT, VIP)); // a datagram without an answer is no failed handshake
+            story.asks(story.udp(OTHER_CLIENT, VIP)); // an unanswered datagram is not a failed handshake
             story.later(Setup.UDP_SECONDS + 1);
             Packet young = story.syn(OTHER_CLIENT, VIP);
             story.client(young).counting(Count.SYNS).sent(story.forwarded(young));

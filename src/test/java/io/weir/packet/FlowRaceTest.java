@@ -130,10 +130,10 @@ class FlowRaceTest {
     }
 
     /**
-     * In each round, two threads open connections in one empty bucket. Returns a histogram of the number of handshakes
-     * per round.
+     * Runs rounds in which two threads open connections in one empty bucket. Returns a histogram of the number of
+     * handshakes per round.
      *
-     * @param apart the distance between the ports of the two threads
+     * @param apart the difference between the first client ports of the two threads
      */
     private static Map<Long, Integer> roundsByHandshakes(Family family, int each, int apart) {
         try (Surroundings surroundings = new Surroundings()) {

@@ -237,7 +237,7 @@ final class ForwardRows {
                         }));
     }
 
-    /** Returns a test case that sends a SYN twice to a target that only the kernel's stack can reach. */
+    /** Returns a test case that sends the same SYN twice. Only the kernel's stack can reach the given target. */
     private static Row toTarget(String sentence, Role target, Reason reason) {
         return Row.of(sentence, story -> {
                     story.weights(target);
@@ -248,7 +248,7 @@ final class ForwardRows {
                 .counting(reason);
     }
 
-    /** The expected packet when the kernel resolves the next hop's MAC and writes it. */
+    /** Returns the expected outgoing packet. Its MAC addresses are zero, because the kernel fills them in later. */
     private static Packet byNeighbour(Packet packet) {
         return packet.with(Mac.NONE, Mac.NONE).withHops(packet.hops() - 1);
     }

@@ -317,7 +317,10 @@ final class FullNatRows {
                         .counting(Reason.FLOW_PENDING));
     }
 
-    /** Expects that the packet is counted for its target, because counting happens before the route lookup. */
+    /**
+     * Sends a packet and expects it to be counted for its target. The data path counts before it looks up the route, so
+     * even an unsent packet is counted.
+     */
     static Step told(Story story, Packet packet, Role target) {
         return story.client(packet)
                 .counting(target, Count.PACKETS_FORWARD)

@@ -110,7 +110,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void random_and_mutated_hellos_are_routed_like_the_reference_parser_routes_them() {
+    void random_and_mutated_hellos_get_the_route_that_the_reference_parser_predicts() {
         Set<Outcome> seen = new HashSet<>();
         times(2000, random -> {
             byte[] bytes = mutated(random);

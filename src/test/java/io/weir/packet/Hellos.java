@@ -158,7 +158,10 @@ final class Hellos {
         }
     }
 
-    /** Erases the exact MSS values that are stored for SYN cookies, as later SYNs would by overwriting them. */
+    /**
+     * Erases the exact MSS values that the data path stores for SYN cookies. This simulates later SYNs that overwrite
+     * those values.
+     */
     void forgetExactMss() {
         long offset = HelloLayouts.SET.field("exact_mss").offset();
         change(MapShape.HELLO_SETS, set -> set.asSlice(offset).fill((byte) 0));

@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 /** Writes a {@link Setup} into the maps. */
 final class Installation {
 
-    /** The minimum number of slots at which a target table also stores a list of its group's members. */
+    /** A target table with at least this many slots also stores a list of its group's members. */
     private static final int LISTED = 64;
 
     /** The number of map entries reserved for each target table, including a member list that can hold all targets. */
@@ -314,7 +314,7 @@ final class Installation {
         for (Setup.Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int own = protocol == Protocol.TCP ? 1 : 2;
-                // Targets of a port range may reply from the same ports, so also mark these as reply ports.
+                // With a port range, a target may reply from the listener's port. Mark that port as a reply port too.
                 int all = listener.ports().isOnePort() ? own : own | own << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, all, (a, b) -> a | b);

@@ -178,7 +178,8 @@ final class LeavingRows {
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
                             story.target(data).passed(Reason.NOT_SERVICE);
-                            // there is no other target, so retry this one: the direct connection may have ended by now
+                            // There is no other target, so the same target is tried again. The client's direct
+                            // connection to it may have ended by now.
                             story.client(syn).sent(story.forwarded(syn));
                             story.weights(TARGET, OTHER_TARGET);
                             story.client(syn)

@@ -45,7 +45,7 @@ class LimitRaceTest extends SurroundedTest {
         });
     }
 
-    /** Sends a SYN from each port in turn, and repeats it until the limit lets it through. */
+    /** Sends one SYN from each port in turn. Each SYN is repeated until it passes the rate limit. */
     private void flood(BpfProgram program, int firstPort) {
         int index = surroundings.index(Side.CLIENTS);
         for (int port = firstPort; opened.get() < CONNECTIONS; port++) {
@@ -53,7 +53,7 @@ class LimitRaceTest extends SurroundedTest {
             byte[] frame = Packet.between(Family.V4, Role.CLIENT, Role.VIP, syn).frame();
             long deadline = System.nanoTime() + PATIENCE.toNanos();
             TestRun once = TestRun.skb(frame, index, index);
-            // Repeated in the kernel, so that the clock ticks while the program runs.
+            // Let the kernel repeat the run, so that a clock tick can occur while the program is running.
             TestRun often = new TestRun(frame, once.context(), once.room(), REPEATS, once.flags());
             while (Arrays.equals(often.on(program).packet(), frame)) {
                 if (System.nanoTime() - deadline > 0) {

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.DynamicNode;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/** Runs all rows with the real programs. Their scratch memory is poisoned before each packet, to find code that relies on zeros. */
+/**
+ * Runs all table-driven test cases against the real BPF programs. Their scratch memory is filled with junk before each
+ * packet, to find code that relies on zeroed memory.
+ */
 @KernelTest
 class PacketRowsTest {
 

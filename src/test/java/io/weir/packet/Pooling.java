@@ -60,7 +60,7 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
                 new ProxyOptions(0, 0, 7, STORED_SECONDS, prefixV4, prefixV6));
     }
 
-    /** Makes the group a repeating sequence of these targets, in this order. */
+    /** Fills the group's target table by repeating these targets in the given order. */
     static Setup inTurns(Setup setup, Role... turns) {
         Role[] slots = IntStream.range(0, turns.length * Math.ceilDiv(256, turns.length))
                 .mapToObj(slot -> turns[slot % turns.length])
@@ -132,7 +132,10 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
         forgetAllButClients(objects);
     }
 
-    /** Clears all load balancing state except the persistence entries, so that only those can decide the server. */
+    /**
+     * Clears all load balancing state except the persistence entries. Only such an entry can then keep a client on its
+     * server.
+     */
     static void forgetAllButClients(BpfObjects objects) {
         try (Arena arena = Arena.ofConfined()) {
             for (String name : List.of(MapShape.TURNS, MapShape.LOADS, MapShape.FIRST_CHOICES, MapShape.SAVED_SYNS)) {

@@ -26,8 +26,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Test cases for guard probes, which are empty SYN-ACKs that replace a client's packet if the target may have closed
- * its socket. The original packet could otherwise open a connection at the target without a PROXY header.
+ * Test cases for guard probes. If the target may have closed its socket, a client's packet could open a new connection
+ * there without a PROXY header. The data path therefore replaces the packet with an empty SYN-ACK, the guard probe.
  */
 final class ProxyGuardRows {
 

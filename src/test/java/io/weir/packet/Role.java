@@ -30,13 +30,13 @@ public enum Role {
     NARROW_TARGET("10.0.1.1", "2001:db8:2::1", 8000, Side.NARROW),
     UNLINKED_TARGET("10.0.2.1", "2001:db8:3::1", 8000, Side.UNLINKED),
     SILENT_TARGET("10.0.0.99", "2001:db8:1::99", 8000, Side.SERVERS),
-    /** A target with an unreachable route. */
+    /** A target whose route has the type "unreachable". */
     REFUSED_TARGET("10.9.0.1", "2001:db8:9::1", 8000, Side.SERVERS),
     /** A target without a route. */
     UNROUTED_TARGET("10.77.0.1", "2001:db8:77::1", 8000, Side.SERVERS),
     /** A target behind a tunnel. */
     TUNNELLED_TARGET("10.8.0.1", "2001:db8:8::1", 8000, Side.SERVERS),
-    /** The load balancer's own address. */
+    /** A target on the load balancer's own address. */
     OWN_TARGET("10.0.0.254", "2001:db8:1::fe", 8000, Side.SERVERS),
     LOOPBACK_TARGET("127.0.0.1", "::1", 8000, Side.LOOPBACK),
     /** A target with a link-local IPv6 address on an interface without clients. */

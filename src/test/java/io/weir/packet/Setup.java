@@ -122,7 +122,7 @@ public record Setup(
     /** Identifies the targets of one group in one address family. */
     public record Slice(int group, Family family) {}
 
-    /** Returns the default: proxy 5 sends to TARGET, and listens on the VIP and on the clients' interface. */
+    /** Returns the default setup. Its proxy listens on the VIP and on the clients' interface, and uses TARGET. */
     public static Setup usual() {
         List<Listener> listeners = new ArrayList<>();
         for (Family family : Family.values()) {

@@ -28,8 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests a race on flows that were replicated from a peer. Packets turn them into local flows while the node's process
- * adds, removes and takes over the same flows.
+ * Tests a race on flows that were replicated from a peer. Incoming packets turn these flows into local flows. At the
+ * same time, user space adds, removes and takes over the same flows.
  */
 @KernelTest
 class ShadowRaceTest {
@@ -69,7 +69,7 @@ class ShadowRaceTest {
         Thread.ofPlatform().start(work);
     }
 
-    /** Sends segments of both directions of all flows until the node has finished. */
+    /** Sends the client's or the target's segments on all flows, until {@code told} is set. */
     private static void send(DataPath path, Family family, boolean byClient, AtomicBoolean told) {
         List<byte[]> frames = new ArrayList<>();
         for (int port = 1; port <= PORTS; port++) {

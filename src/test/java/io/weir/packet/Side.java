@@ -11,8 +11,8 @@ public enum Side {
     /** The interface to 10.0.1.0/24, which has a target. Its MTU is small. */
     NARROW("narrow0", 1400),
     /**
-     * The interface to 10.0.2.0/24, which has a target. It is stacked on another interface, like a VLAN, and accepts no
-     * redirected XDP frames.
+     * The interface to 10.0.2.0/24, a network with one target. Like a VLAN, this interface is stacked on another. It
+     * accepts no redirected XDP frames.
      */
     UNLINKED("unlinked0", 1500),
     /** The interface to 10.0.3.0/24. It has IP forwarding disabled, and the data path is not attached to it. */

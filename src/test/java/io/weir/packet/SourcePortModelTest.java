@@ -254,8 +254,8 @@ class SourcePortModelTest {
         }
 
         /**
-         * Advances the time slightly. The total must stay so small that no handshake times out, and no later packet can
-         * reopen a connection that was reset.
+         * Advances the time slightly. The total time must stay too short for a handshake to time out. It must also stay
+         * too short for a later packet to reopen a connection that was reset.
          */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {

@@ -52,7 +52,10 @@ class SourcePortRaceTest {
         }
     }
 
-    /** Opens connections. Each round also leaves one handshake incomplete, so that half-open flows lose their ports. */
+    /**
+     * Opens connections. Each round also leaves one handshake incomplete, so that new connections must take NAT source
+     * ports away from half-open flows.
+     */
     private long connect(Translated any) {
         long established = 0;
         for (int round = 0; round < ROUNDS; round++) {

@@ -188,7 +188,7 @@ final class SourcePortRows {
                                             .completes();
                                     closedByTarget(low, 0x1000_0000);
                                     closedByTarget(high, 0x9000_0000);
-                                    // The closed ports are not reused yet: a final ACK may be in flight.
+                                    // The ports of closed connections are not reused yet: a final ACK may be in flight.
                                     story.client(any.of(FAR_CLIENT).syn()).dropped(Reason.NO_SOURCE_PORT);
                                     story.later(1);
                                     for (Translated resting : List.of(high, low)) {
@@ -219,7 +219,7 @@ final class SourcePortRows {
                         }));
     }
 
-    /** Sends the SYN, and returns the connection with the port that it got. */
+    /** Sends the SYN. Returns a copy of the connection that has the allocated NAT source port. */
     private static Translated begin(Translated connection, int sequence) {
         Packet syn = syn(connection, sequence, new byte[0]);
         Step step = connection.story().client(syn).counting(Count.SYNS);

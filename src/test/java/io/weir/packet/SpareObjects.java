@@ -63,7 +63,8 @@ final class SpareObjects {
                         arena.allocate((long) entries * map.valueSize(), 8),
                         entries);
             }
-            // A map that holds a program or another map always lists its one key, so delete that key only once.
+            // A map of programs or of maps still lists its only key after a delete. Delete that key once instead of
+            // looping until the map is empty.
         } else if (entries == 1) {
             try (Arena arena = Arena.ofConfined()) {
                 map.delete(Installation.number(0, arena));

@@ -89,7 +89,8 @@ public final class Story {
     }
 
     /**
-     * Adds the SNI routes of {@link Tenants}. From then on, each step also checks ClientHello counters and injections.
+     * Adds the SNI routes of {@link Tenants}. From then on, each step also checks the ClientHello counters and the
+     * packets that the data path injects.
      */
     void routeByName() {
         binds = true;
@@ -143,7 +144,7 @@ public final class Story {
         return at(hook.forClients(), Side.CLIENTS, packet.frame());
     }
 
-    /** Sends a packet from a target's side; at egress, the packet leaves to the clients. */
+    /** Sends a packet from a target. If TC egress is under test, the packet is on its way out to the clients. */
     public Step target(Packet packet) {
         Side side = Arrays.stream(Role.values())
                 .filter(role -> role.isTarget() && role.address(family).equals(packet.source()))

@@ -18,7 +18,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Captures the frames that a program injects at an interface. Injection also happens in a test run. */
+/**
+ * Captures the frames that a BPF program injects at an interface. The kernel delivers such frames even under
+ * BPF_PROG_TEST_RUN.
+ */
 final class Tap implements AutoCloseable {
 
     private static final byte[] OBJECT = Clang.object("""
@@ -71,8 +74,8 @@ final class Tap implements AutoCloseable {
     }
 
     /**
-     * The frames captured since the last call. A busy processor delivers frames late, so this sends a marker frame and
-     * waits until it arrives.
+     * Returns the frames captured since the last call. A busy processor delivers frames late, so this method sends a
+     * marker frame and waits for the marker to arrive.
      */
     synchronized List<byte[]> take() {
         List<byte[]> taken = new ArrayList<>();

@@ -51,8 +51,8 @@ final class Tenants {
     }
 
     /**
-     * Creates a test case with these SNI routes. It expects the reason codes for a SYN cookie and for a buffered client
-     * packet, plus {@code others}.
+     * Creates a test case that uses the SNI routes of this class. The case expects the reason codes SYN_ANSWERED (a SYN
+     * cookie was sent), HELLO_TAKEN (a client packet was buffered) and {@code others}.
      */
     static Row row(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
         return Row.of(sentence, story -> {

@@ -93,13 +93,19 @@ record Translated(Story story, Role client, int clientPort, Role vip, Role targe
         story.client(syn()).counting(target, Count.SYNS).sent(forwarded(syn()));
     }
 
-    /** Returns the RST with which a real client answers the challenge ACK in this frame, proving its address. */
+    /**
+     * Returns the RST that a real client sends in reply to this challenge ACK. The RST proves that the client's address
+     * is not forged.
+     */
     Packet proof(byte[] challenge) {
         return syn().with(new Tcp(
                 clientPort, vip.port(), RST, Tcp.in(challenge).acknowledgment(), 0, new byte[0], new byte[0]));
     }
 
-    /** Sends a SYN and expects a challenge ACK, which tests the source address. Returns the client's answering RST. */
+    /**
+     * Sends a SYN, and expects the data path to verify the source address with a challenge ACK. Returns the RST that
+     * the client sends in reply.
+     */
     Packet challenged() {
         Step step = story.client(syn());
         Tcp challenge = new Tcp(vip.port(), clientPort, ACK, 0, step.acknowledgment(), 0, new byte[0], new byte[0]);

@@ -159,7 +159,7 @@ class WaitingTest extends SurroundedTest {
         return pieces.get(index).frame();
     }
 
-    /** Simulates one pass of a waiting fragment through the interface pair that serves as the fragment queue. */
+    /** Simulates one loop of a waiting fragment through the fragment queue, which is a pair of interfaces. */
     private static TestRun.Result round(Story story, TestRun.Result before) {
         TestRun.Result after = poll(story, before);
         assertThat(after.action()).isEqualTo(SENT);

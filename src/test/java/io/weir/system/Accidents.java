@@ -185,8 +185,8 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     }
 
     /**
-     * Applies a bad configuration on one node and rolls it back on another. The bad configuration also removes a host
-     * name from /etc/hosts that a source route of the previous configuration may use.
+     * Applies a bad configuration on one node and rolls it back on another. A source route of the previous
+     * configuration may use a host name. The bad change also removes that name from /etc/hosts.
      */
     private void goBack(Consumer<Node> undo) {
         Configuration good = site.configuration().withNamedSource(false);

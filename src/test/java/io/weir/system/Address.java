@@ -13,7 +13,7 @@ record Address(int net, int host) {
     /** The network of the servers, unless all hosts are on one switch. */
     static final int BACK = 2;
 
-    /** The VIPs that BGP announces. */
+    /** The network of the VIPs that BGP announces. */
     static final int ROUTED = 3;
 
     static final List<Address> CLIENTS = List.of(new Address(16, 10), new Address(16, 11), new Address(16, 12));

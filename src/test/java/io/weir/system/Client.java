@@ -63,7 +63,7 @@ final class Client implements Runnable {
             connection.timedOut = failed instanceof SocketTimeoutException;
             connection.failure = Optional.of(failed.toString());
         } finally {
-            // After a timeout, an orderly close would leave a socket in the kernel that retransmits for minutes.
+            // Reset the connection. After a timeout, a normal close would make the kernel retransmit for minutes.
             Connection.reset(socket);
             connection.clientEnded = history.now();
         }

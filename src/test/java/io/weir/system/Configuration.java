@@ -49,7 +49,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     /** The number of the server that {@link Version#SERVER_REMOVED} omits. */
     static final int REMOVED = 1;
 
-    /** The address of the host name that a source route uses. No client has this address. */
+    /** One source route is given by host name, and that name resolves to this address. No client has this address. */
     private static final Address NAMED_SOURCE = new Address(19, 99);
 
     /** The configurations that reloads and revisions switch between. */
@@ -181,12 +181,12 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                 ":session-persistence {:timeout-sec 300 :group \"%s\" %s}"
                         .formatted(
                                 service.name(), service.has(PERSISTENCE_PREFIX) ? ":prefix-v4 24" : ":prefix-v6 128");
-            // The circuit breaker counts SYN retries after a full backlog and RSTs from servers as errors. Services
-            // that cause these need a high threshold, or healthy servers would be taken out of use.
+            // The circuit breaker counts two things as errors: SYN retries after a full backlog, and RSTs from servers.
+            // If a service causes these, it needs a high threshold to keep its healthy servers in use.
             case CIRCUIT_BREAKER ->
                 ":circuit-breaker {:enabled true :reset-timeout-ms 2000 :min-requests 2 :error-threshold %d}"
                         .formatted(service.has(SMALL_BACKLOG) || service.has(SERVER_RESETS) ? 200 : 2);
-            // Services that do not use the :local-clients key list lo among their interfaces instead.
+            // A service either sets the :local-clients key or lists lo among its interfaces.
             case CLIENTS_ON_NODES -> usesLocalClientsKey(service) ? ":local-clients true" : "";
             case SOURCE_ADDRESSES ->
                 ":source-addresses "

@@ -51,8 +51,8 @@ final class Counts {
                 .count();
         long most = all.stream().mapToLong(one -> mostCounted(site, one)).sum();
         long counted = counts.stream().mapToLong(Long::longValue).sum();
-        // With VRRP, the master by itself must count every connection, because its limits and commands rely on its own
-        // counts. The list is indexed by node.
+        // With VRRP, the master's count alone must include every connection, because its limits and commands use only
+        // that count. The list "counts" is indexed by node.
         long countedByActive = site.steering.usesAllNodes() || counts.size() < site.nodes.size()
                 ? counted
                 : counts.get(site.steering.active().index);

@@ -173,16 +173,16 @@ enum Feature {
     /** The features that cannot be combined with this one. Each pair is listed once. */
     private List<Feature> excludes() {
         return switch (this) {
-            // With BGP, the VIPs are not addresses of the nodes, plain NAT would need connection marks on the servers
-            // to route replies, and each node has its own source addresses.
+            // With BGP, the VIPs are not addresses of the nodes, and each node has its own source addresses. Plain NAT
+            // is excluded because the servers would need connection marks to route their replies.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
             // Weir rejects the first six of these features in DSR mode. SERVER_RESETS is excluded because a server's
             // RST bypasses Weir, which would then count the connection as open for minutes.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
             // With two masters, both nodes have the VIP, so neither can send packets for the VIP to the other.
             case TWO_MASTERS -> List.of(SERVERS_ON_NODES, CLIENTS_ON_NODES);
-            // A server with a full backlog may drop the final ACK of a SYN cookie handshake. If the server is to speak
-            // first, both ends then wait forever, even without Weir.
+            // A server with a full backlog may drop the final ACK of a SYN cookie handshake. If the client expects the
+            // server to send first, both ends then wait forever, even without Weir.
             case SMALL_BACKLOG -> List.of(SERVER_SPEAKS_FIRST);
             case STORED_PERSISTENCE -> List.of(SNI, HASHED_PERSISTENCE);
             // A listener on lo cannot have native XDP.
@@ -196,7 +196,7 @@ enum Feature {
         };
     }
 
-    /** Whether these features, with those that they need, can be in one service. */
+    /** Whether one service can combine these features and their dependencies. */
     static boolean areCompatible(Set<Feature> features) {
         Set<Feature> all = EnumSet.copyOf(features);
         features.forEach(feature -> all.addAll(feature.needs()));

@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The record of one scenario run: its connections, its events, and the periods in which the manual relaxes or adds
- * guarantees.
+ * The record of one scenario run. It holds the connections, the events, and the periods with special rules. During such
+ * a period, Weir's documented guarantees are weaker or stronger than usual.
  */
 final class History {
 
@@ -22,8 +22,8 @@ final class History {
     private static final double LEAD_SECONDS = 2;
 
     /**
-     * The time after a VIP move that neighbours need to learn the new MAC address, and that a {@code :local} listener
-     * needs to notice the VIP.
+     * The settling time after a VIP moves. Neighbours must learn the new MAC address, and a {@code :local} listener
+     * must notice the VIP.
      */
     private static final double TRAIL_SECONDS = 1;
 

@@ -129,10 +129,10 @@ record Judge(History history) {
     }
 
     /**
-     * Whether a connection respects session persistence: it has the same server as the client's latest connection, or
-     * is allowed to differ. In an active-active cluster, replication takes time, so a node may not know the client's
-     * most recent connections. For the same reason, any connection that started within the replication delay before the
-     * latest connection may count as the latest.
+     * Whether a connection respects session persistence. It must reach the same server as the client's latest
+     * connection, unless it is allowed to move. In an active-active cluster, replication takes time, so a node may not
+     * know the latest connection yet. An earlier connection therefore also counts if it began at most one replication
+     * delay before the latest.
      */
     private boolean follows(List<Connection> earlier, Connection one) {
         double delay = one.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;

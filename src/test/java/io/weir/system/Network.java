@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The hosts and cables of a scenario. With {@link Feature#ONE_SWITCH} there is no back network, and its hosts are on the front one.
+ * The hosts and cables of a scenario. With {@link Feature#ONE_SWITCH}, the back network merges with the front network.
  *
  * <pre>
  * clients ── router ──┬──────┬── front

@@ -60,7 +60,7 @@ record Outcome(
                 .formatted(scenario.seed(), passed() ? "passed" : "FAILED", seconds, connections, scenario);
     }
 
-    /** The first violation of each invariant and proxy. */
+    /** Describes the violations. For each combination of invariant and proxy, only the first violation is shown. */
     String findings() {
         Map<String, List<Violation>> similar = violations.stream()
                 .collect(Collectors.groupingBy(

@@ -77,7 +77,7 @@ record Service(int number, Set<Feature> features) {
         return has(PORT_RANGE) ? List.of(first, first + 1) : List.of(first);
     }
 
-    /** Whether servers listen on the port that the client asks for. */
+    /** Whether the servers listen on the client's destination port, so that Weir leaves the port unchanged. */
     boolean keepsPort() {
         return has(DSR) || has(PORT_RANGE) && !has(NO_ADDRESS) && !has(LOCAL_ADDRESS);
     }
@@ -135,7 +135,7 @@ record Service(int number, Set<Feature> features) {
         return has(PROXY_V1) || has(PROXY_V2);
     }
 
-    /** The addresses that a server may see in place of a client's. */
+    /** Returns the NAT source addresses, which a server may see instead of the client's address. */
     List<Address> sourceAddresses() {
         if (has(BGP)) {
             return IntStream.range(0, 3)

@@ -34,7 +34,10 @@ class SystemTest {
 
     private static final Path ROOT = Path.of(System.getProperty("weir.root", "."));
 
-    /** Each seed with the features for which it was chosen. One service of the seed's scenario has all of them. */
+    /**
+     * Maps each seed to the features that it is meant to cover. In each scenario, one service has all of these
+     * features.
+     */
     private static final Map<Long, Set<Feature>> SEEDS = Map.of(
             4L, Set.of(GATEWAY, PROXY_V1, SMALL_BACKLOG, SYN_COOKIES, DRAIN, STANDBY, MAX_CONNECTIONS),
             22L, Set.of(ONE_SWITCH, HAIRPIN, CLIENTS_BEHIND_NAT, TWO_MASTERS, SPLIT, MAX_CONNECTIONS),

@@ -65,7 +65,7 @@ final class Traffic implements AutoCloseable {
         opener.join();
     }
 
-    /** From now on, one listed client must be denied and the other served. */
+    /** Expects Weir to deny this client from now on, and to serve the other client in the access list files. */
     synchronized void expectBlocked(Address client) {
         blocked = Optional.of(client);
     }
@@ -177,7 +177,7 @@ final class Traffic implements AutoCloseable {
         }
     }
 
-    /** Binds a socket for a planned connection. Returns empty if one of the node's sockets has the port. */
+    /** Binds a socket for a planned connection. Returns empty if the port is already in use on the node. */
     synchronized Optional<Prepared> prepare(Plan plan) {
         Connection connection = new Connection(plan, nextPort++, site.history.now());
         Host host = host(plan.client());

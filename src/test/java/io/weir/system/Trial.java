@@ -60,8 +60,8 @@ final class Trial {
     }
 
     /**
-     * Lets traffic run for a while with no failures tolerated. The wait is longer than {@code History.LEAD_SECONDS}, so
-     * that the next event does not excuse all of these connections.
+     * Lets traffic run for a while, during which no connection may fail. The next event excuses failures of connections
+     * opened up to {@code History.LEAD_SECONDS} earlier, so this wait must be longer than that.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** A process in a network namespace that runs until it is closed. */
+/** A process that runs in a network namespace until this object is closed. */
 public final class BackgroundProcess implements AutoCloseable {
 
     private static final int PATIENCE_SECONDS = 60;

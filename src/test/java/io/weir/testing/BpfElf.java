@@ -114,7 +114,8 @@ public final class BpfElf {
     }
 
     /**
-     * A copy of the object in which a program fails every verifier, because it starts by reading the uninitialized r9.
+     * Returns a copy of the object in which the named program is invalid. The program's first instruction reads the
+     * uninitialized register r9, so every verifier rejects it.
      */
     public byte[] withRefused(String name) {
         Function program = functions().stream()

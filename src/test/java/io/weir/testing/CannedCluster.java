@@ -59,7 +59,7 @@ public final class CannedCluster implements Cluster {
         status = other;
     }
 
-    /** The status of a cluster of three nodes, the third of which has this state. */
+    /** Returns the status of a three-node cluster. The third node has the given state. */
     public static ClusterStatus of(ClusterNode.State third) {
         boolean isPresent = third.isPresent();
         ReplicationStatus.Peer peer =
@@ -81,7 +81,7 @@ public final class CannedCluster implements Cluster {
                 Set.of(THIRD));
     }
 
-    /** The status of a cluster of two nodes, the other of which has this state and replicates nothing. */
+    /** Returns the status of a two-node cluster. The peer has the given state and replicates nothing. */
     public static ClusterStatus ofTwo(ClusterNode.State other) {
         return new ClusterStatus(
                 ClusterStatus.State.RUNNING,

@@ -23,7 +23,7 @@ public final class FakeCounts implements DataPathCounts {
         targets.put(index, traffic(active, packets));
     }
 
-    /** Sets one proxy's part of a target's traffic. */
+    /** Sets the counters for the traffic between one proxy and one target. */
     public void put(int proxy, int index, long active, long packets) {
         byProxy.put(new Place(proxy, index), traffic(active, packets));
     }
@@ -37,7 +37,7 @@ public final class FakeCounts implements DataPathCounts {
         return byProxy;
     }
 
-    /** Sets how many connections of a proxy to a target were opened, and how many are active. */
+    /** Sets the numbers of opened and active connections between one proxy and one target. */
     public void connect(int proxy, int index, long opened, long active) {
         connections.put(new Place(proxy, index), new Connections(opened, active));
     }

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Marks tests that load BPF programs. They need root, libbpf and a BPF file system, and are skipped with the name of what is
- * missing.
+ * Marks tests that load BPF programs. They need root, libbpf and a BPF file system. If a requirement is missing, the
+ * test is skipped with a message that names it.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -38,7 +38,10 @@ public final class Leftovers {
                 .forEach(process -> remove(prefix + "-" + process));
     }
 
-    /** Removes the resources with this name or with this name and a suffix, and kills the processes in such namespaces. */
+    /**
+     * Removes the resources that have this name, with or without a suffix. Also kills the processes in the removed
+     * namespaces.
+     */
     public static void remove(String name) {
         children(NAMESPACES).stream()
                 .map(Leftovers::name)

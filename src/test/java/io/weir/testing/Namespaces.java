@@ -29,7 +29,7 @@ public final class Namespaces implements AutoCloseable {
         return Path.of("/run/netns/" + prefix + role);
     }
 
-    /** Runs a shell line in a namespace. /sys remains that of the host, which has the pins. */
+    /** Runs a shell command in a namespace. The command sees the host's /sys, which contains the BPF pins. */
     public String in(String role, String line) {
         return Run.command("nsenter", "--net=" + path(role), "sh", "-ec", line);
     }

@@ -56,7 +56,10 @@ final class Choice {
         return Optional.empty();
     }
 
-    /** The listener for the packet's VIP. If there is none, packets without a VLAN tag use the interface's listener. */
+    /**
+     * Returns the listener for the packet's VIP. If there is none, an untagged packet falls back to the listener for
+     * the whole interface.
+     */
     Optional<Setup.Listener> listener(Reading packet, Side side) {
         List<Setup.Listener> right = setup.listeners().stream()
                 .filter(listener -> listener.port() == packet.destinationPort)

@@ -41,9 +41,7 @@ final class Flow {
     State state;
     int flags;
     int acknowledgment;
-    /**
-     * Whether a packet with the target's source address has arrived on an interface that does not lead to the target.
-     */
+    /** Whether a packet had the target's source address but arrived on the wrong interface. */
     boolean unproven;
     /** Whether the same client port also has a direct connection to the target that bypasses Weir. */
     boolean another;

@@ -82,7 +82,7 @@ final class Histories {
         this.portsApart = chance(50) ? 100 : 0;
     }
 
-    /** Returns a random non-empty subset. Fewer hosts mean that each flow gets more packets. */
+    /** Returns a random non-empty subset. A small subset of the hosts gives each flow more packets. */
     private <T> List<T> some(T[] of) {
         List<T> shuffled = new ArrayList<>(List.of(of));
         Collections.shuffle(shuffled, random);
@@ -384,7 +384,7 @@ final class Histories {
         return packet.withExtensions(headers);
     }
 
-    /** An ICMP error about a sent packet, from a router or from the packet's destination. */
+    /** Returns an ICMP error that quotes an earlier packet. It comes from a router or that packet's destination. */
     private Arrival error() {
         byte[] frame = left.get(random.nextInt(left.size()));
         Reading quoted = new Reading(frame);

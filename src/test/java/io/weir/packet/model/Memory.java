@@ -124,7 +124,7 @@ final class Memory {
         return targetBuckets.begins(target, setup.limits().perTarget(), protocol == Transport.TCP, now);
     }
 
-    /** The reason why a rate limit refuses to complete a handshake; NONE if the limits allow it. */
+    /** Applies the rate limits to a handshake's last packet. Returns the reason code for a refusal, or NONE. */
     Reason completes(Flow half, Setup setup) {
         if (!sourceBuckets.completes(source(half.key.source()), setup.limits().perSource(), now)) {
             return Reason.SOURCE_LIMITED;

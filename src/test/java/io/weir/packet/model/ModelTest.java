@@ -38,7 +38,7 @@ class ModelTest {
     private static final int ROOMY = 1000;
     private static final int CRAMPED = 12;
 
-    /** A page without the headroom and tailroom that BPF_PROG_TEST_RUN reserves for XDP. */
+    /** The maximum frame length: one page minus the headroom and tailroom that BPF_PROG_TEST_RUN reserves for XDP. */
     private static final int LONGEST = 4096 - 256 - 320;
 
     private final long seed = Seed.pick();

@@ -8,10 +8,10 @@ import io.weir.packet.Tables.State;
 import io.weir.packet.model.Model.Outcome;
 import java.util.Set;
 
-/** Models how the data path sends a packet, when it cannot, and how it checks the reverse path. */
+/** Models how the data path sends a packet, including the failures and the reverse path check. */
 final class Output {
 
-    /** The reason codes with which the kernel resolves the next hop's MAC address and then sends the packet. */
+    /** These reason codes mean that the kernel resolves the next hop's MAC address and then sends the packet. */
     private static final Set<Reason> NEIGHBOUR_ASKED =
             Set.of(Reason.NO_NEIGHBOUR, Reason.REPLY_NO_NEIGHBOUR, Reason.LINK_LOCAL);
 
@@ -35,8 +35,9 @@ final class Output {
     }
 
     /**
-     * Whether this is a reply from a server on this host that must be routed, untranslated, to the peer that owns the
-     * flow. The model omits the check for a local VIP, because this host has none in these tests.
+     * Whether this reply must stay untranslated, because it is routed to the peer that owns the flow. This applies only
+     * to replies from a server on this host. The model omits the check for a local VIP, because this host has no VIP in
+     * these tests.
      */
     static boolean isLeftToPeer(Hook hook, Reading packet, Flow flow) {
         return hook == Hook.EGRESS

@@ -43,7 +43,8 @@ final class Peers {
     }
 
     /**
-     * Adds a peer's flow. If this node is already forwarding the connection mid-stream, it becomes the owner at once.
+     * Adds a peer's flow. This node becomes the owner at once if it already forwards the connection without having seen
+     * the handshake.
      */
     void put(NodeId owner, FlowRecord told, Choice choice, Setup setup) {
         if (putShadow(owner, told, setup)
@@ -53,8 +54,8 @@ final class Peers {
     }
 
     /**
-     * Returns whether the peer's flow was stored. An identical local flow is kept if it had packets recently or is
-     * newer; otherwise the peer becomes its owner.
+     * Stores a peer's flow, and returns whether it was stored. This node may have the same flow as a local flow. The
+     * local flow is kept if it is newer or had packets recently. Otherwise the peer becomes the owner.
      */
     boolean putShadow(NodeId owner, FlowRecord told, Setup setup) {
         Flow flow = flow(told);
@@ -123,7 +124,7 @@ final class Peers {
         }
     }
 
-    /** Resolves a flow's target among this node's targets. Returns false if it is not one of them. */
+    /** Looks up a flow's target and stores its index in the flow. Returns false if this node has no such target. */
     static boolean resolve(Flow flow, Choice choice) {
         return choice.target(flow.address, flow.port)
                 .map(index -> {

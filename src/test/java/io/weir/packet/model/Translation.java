@@ -45,7 +45,7 @@ final class Translation {
         route(new Way(Reason.NONE, Side.LOOPBACK, Mac.NONE));
     }
 
-    /** Sets the destination MAC to the loopback interface's own, because it accepts no other frames. */
+    /** Sets the destination MAC to that of the loopback interface, which ignores frames for other addresses. */
     void toLoopback() {
         frame.put(0, Mac.NONE.bytes());
     }

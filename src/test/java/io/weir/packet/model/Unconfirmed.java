@@ -230,7 +230,8 @@ final class Unconfirmed {
     }
 
     /**
-     * Moves a half-open flow to the next target that has no connection from this client port. Null if there is none.
+     * Moves a half-open flow to the next target, skipping targets that already have a connection from this client port.
+     * Returns null if no target is left.
      */
     private Flow elsewhere(Setup.Listener listener, Reading packet, Flow before) {
         State state = packet.protocol == UDP ? State.UDP_NEW : State.SYN_SENT;
@@ -273,7 +274,7 @@ final class Unconfirmed {
     }
 
     /**
-     * Completes a flow's handshake because of this packet, and returns whether that succeeded.
+     * Marks a flow's handshake as complete, and returns whether that succeeded.
      *
      * @throws Refusal if the packet is from the client, and the target's replies would match more than one flow
      */

@@ -90,8 +90,8 @@ record Way(Reason obstacle, Side side, Mac next) {
     }
 
     /**
-     * Whether an address is the host's own, the IPv4 broadcast address, or the IPv6 subnet-router anycast address of a
-     * forwarding host.
+     * Whether the host receives packets for this address itself. This is true for its own address and for the IPv4
+     * broadcast address. If forwarding is on, it is also true for the IPv6 subnet-router anycast address.
      */
     private static boolean isOwn(IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
