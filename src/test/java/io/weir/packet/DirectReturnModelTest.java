@@ -28,8 +28,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests random packet sequences in direct server return against a model that predicts each output frame. Targets and
- * tunnels change, and forged SYNs evict flows from a small table. The table holds flow records of both the one-way and
- * the two-way kind.
+ * tunnels change, and forged SYNs evict flows from a small table. The table holds both local flows and flows that were
+ * replicated from a peer.
  */
 @KernelTest
 class DirectReturnModelTest {
