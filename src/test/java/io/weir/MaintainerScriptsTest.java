@@ -112,7 +112,7 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"'no proxy, so nothing is forwarded', false", "'web on eth0 192.0.2.80:80', true"})
-    void a_first_installation_does_not_replace_a_running_data_path_with_an_empty_configuration(
+    void a_first_installation_leaves_a_running_data_path_alone_if_the_configuration_is_empty(
             String served, boolean starts) throws Exception {
         Files.createFile(host.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
         command("weir", "echo \"weir.edn is valid: $SERVED\"\n");
@@ -124,7 +124,7 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void a_first_installation_also_detects_a_data_path_attached_by_unpinned_filters() throws Exception {
+    void a_first_installation_detects_a_data_path_that_uses_unpinned_tc_filters() throws Exception {
         Path records = Files.createDirectories(host.resolve("run/weir/data-paths"));
         String name = host.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");
         Files.writeString(records.resolve(name), "namespace\t1\t\ninterface\teth0\t2\n");

@@ -36,7 +36,7 @@ class ProgramApiTest {
     }
 
     @Test
-    void the_default_implementation_of_route_subscription_throws_unsupported() {
+    void subscribing_to_routes_is_refused_as_unsupported_in_the_default_implementation() {
         Proxies earlier = (Proxies) Proxy.newProxyInstance(
                 Proxies.class.getClassLoader(), new Class<?>[] {Proxies.class}, InvocationHandler::invokeDefault);
 

@@ -46,7 +46,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void run_without_privileges_names_the_missing_capabilities_and_exits_with_4() throws Exception {
+    void the_run_command_lists_missing_capabilities_and_exits_with_4() throws Exception {
         try (Program program = Program.start(
                 List.of("setpriv", "--bounding-set", "-all", "--inh-caps", "-all"), "run", "-c", config("front", ""))) {
             assertThat(program.exitCode()).isEqualTo(4);
@@ -58,7 +58,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void run_names_a_missing_interface_and_leaves_no_pins() throws Exception {
+    void the_run_command_reports_a_missing_interface_and_leaves_no_pins() throws Exception {
         try (Program program = weir("run", "-c", config("eth77", ""))) {
             assertThat(program.exitCode()).isEqualTo(1);
             assertThat(program.output()).contains("weir: ").contains("eth77").doesNotContain("\tat ");
@@ -111,7 +111,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void the_data_path_survives_sigterm_until_detach() throws Exception {
+    void the_data_path_stays_attached_after_sigterm_until_the_detach_command_runs() throws Exception {
         try (Program program = weir("run", "-c", config("front", "")).awaitOutput(" ready: ")) {
             program.signal("HUP");
             program.awaitOutput("reload (SIGHUP): nothing has changed");
@@ -174,7 +174,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void detach_leaves_nothing_of_a_node_that_was_killed() throws Exception {
+    void the_detach_command_removes_all_pins_and_runtime_files_of_a_killed_node() throws Exception {
         try (Program program = weir("run", "-c", config("front", "")).awaitOutput(" ready: ")) {
             program.signal("KILL");
             program.exitCode();
@@ -190,7 +190,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void check_diff_previews_a_change_and_reload_reports_the_nodes_result() throws Exception {
+    void the_check_command_previews_a_change_and_the_reload_command_reports_the_result() throws Exception {
         String file = config("front", "");
         assertThat(end("reload", "--pin-path", PINS.toString()))
                 .startsWith("3 ")
@@ -226,7 +226,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void sigterm_detaches_the_data_path_with_on_stop_detach() throws Exception {
+    void sigterm_detaches_the_data_path_if_the_on_stop_setting_is_detach() throws Exception {
         try (Program program =
                 weir("run", "-c", config("front", ":on-stop :detach")).awaitOutput(" ready: ")) {
             assertThat(PINS).isDirectory();

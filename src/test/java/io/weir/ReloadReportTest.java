@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class ReloadReportTest extends ReloadFixture {
 
     @Test
-    void the_status_for_systemd_is_updated_before_the_result_is_recorded() {
+    void the_systemd_status_is_updated_before_the_reload_result_is_recorded() {
         List<String> told = new ArrayList<>();
         ended = () -> {
             assertThat(ReloadRecord.read(directory.resolve("record")).flatMap(ReloadRecord.Entry::result))

@@ -196,7 +196,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void setup_warns_if_a_shared_configuration_uses_an_address_of_only_this_host() throws IOException {
+    void setup_warns_if_a_cluster_wide_configuration_uses_a_fixed_address_of_this_host() throws IOException {
         services = with("network", _ -> hostWith("192.0.2.80", "192.0.2.251", "10.0.0.251", "10.0.1.251"));
         write("haproxy/haproxy.cfg", HAPROXY + """
                 listen db
@@ -254,7 +254,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void undo_restores_the_files_from_before_the_first_of_two_setups() throws IOException {
+    void undo_restores_the_original_files_even_after_two_setups() throws IOException {
         switchOver();
         switchOver("--peer", "192.0.2.2");
         String edited = Files.readString(etc.resolve("weir/weir.edn")) + ";; edited\n";
@@ -275,7 +275,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void undo_starts_keepalived_last_and_with_its_old_file_even_if_a_command_fails() {
+    void undo_restores_the_keepalived_file_and_starts_keepalived_last_even_if_a_command_fails() {
         switchOver();
         List<String> commands = new ArrayList<>();
         CommandServices services = with("run", arguments -> {

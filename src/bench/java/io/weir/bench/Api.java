@@ -69,7 +69,7 @@ final class Api implements Part {
         }
     }
 
-    /** Measures whether admin API clients that read the packet counters slow down the packets that increment them. */
+    /** Measures whether packet processing slows down while admin API clients read the packet counters. */
     private static boolean beside(Site site, Site.Lane lane, WeirProcess weir, Effort effort, Consumer<Row> rows)
             throws IOException {
         weir.pin(Core.of(1));

@@ -16,7 +16,8 @@ public final class Bench {
     private Bench() {}
 
     /**
-     * Exits with 0 if all benchmarks ran, even if they missed their goals, 1 if one failed, and 2 for a usage error.
+     * Runs the benchmarks. The exit code is 0 on success, 1 if a benchmark failed, and 2 for a usage error. A missed
+     * performance goal is not a failure.
      */
     public static void main(String[] arguments) {
         try {

@@ -49,7 +49,8 @@ final class Bgp implements Part {
                 rows.accept(replication(cluster, client, nodes));
             }
             for (int connections :
-                    // Also measure 200 connections. With many, the test client's own stalls can exceed the goal.
+                    // Also measure with only 200 connections. With many connections, the test client itself can stall
+                    // for longer than the benchmark allows.
                     List.of(200, CONNECTIONS)) {
                 client.hold(connections);
                 cluster.awaitSync(all);

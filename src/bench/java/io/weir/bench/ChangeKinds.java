@@ -21,7 +21,10 @@ import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
-/** The kinds of changes to {@link LargeConfig#large} that are measured, each through the Java API and through the admin API. */
+/**
+ * The configuration changes to measure. Each is applied to {@link LargeConfig#large} through both the Java API and the
+ * admin API.
+ */
 final class ChangeKinds {
 
     private static final String VIP = "192.0.2.1";

@@ -44,7 +44,7 @@ final class Changes implements Part {
                 + Numbers.text(1e9 / LOOK_NANOS / 1e3) + " times a millisecond.";
     }
 
-    /** Makes a change and returns the milliseconds until the data path had it. */
+    /** Makes a configuration change, and returns how many milliseconds it took to reach the data path. */
     private interface Timed<C> {
         double millis(C change, Supplier<Object> seen, int i) throws Exception;
     }

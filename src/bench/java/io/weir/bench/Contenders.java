@@ -57,7 +57,8 @@ final class Contenders implements AutoCloseable {
     }
 
     /**
-     * Fails if any packet was counted under a reason other than these, which means the wrong code path was measured.
+     * Checks that the benchmark measured the intended code path. Fails if any packet has a reason code that is not
+     * allowed.
      */
     void requireOnly(Reason... allowed) {
         v4.requireOnly(allowed);

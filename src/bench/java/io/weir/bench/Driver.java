@@ -27,8 +27,9 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * The number of flows that all send one packet (such as the SYN) before any of them sends its next. Each batch has
-     * a fixed cost of milliseconds, so batches should be large. If they are too large, flow table buckets overflow.
+     * The number of flows in a batch. All flows of a batch send their first packet, then their second, and so on. Large
+     * batches are better, because each batch has a fixed cost of milliseconds. However, too large a batch overflows the
+     * buckets of the flow table.
      */
     private static final int TOGETHER = 2048;
 

@@ -39,7 +39,10 @@ final class FailoverRows {
             return new Scene(words, Double.NaN, 300);
         }
 
-        /** Returns a scenario without goals, for ECMP routing, where a SYN and its SYN-ACK can pass different nodes. */
+        /**
+         * Returns an ECMP scenario, in which a SYN and its SYN-ACK can pass through different nodes. It has no
+         * performance goals.
+         */
         static Scene allWays(String words) {
             return new Scene(words, Double.NaN, Double.NaN);
         }

@@ -17,7 +17,7 @@ final class Generator implements AutoCloseable {
 
     private static final int CHUNK = 1 << 14;
 
-    /** A burst gives up after this multiple of its CPU time on the wall clock, in case other processes use the CPU. */
+    /** Limits a burst on a busy CPU: its wall-clock time may be at most this factor times its planned CPU time. */
     private static final int PATIENCE = 6;
 
     private final BenchObject object = BenchObject.load("generator", "generate", "sink", "redirect", "pass");

@@ -35,7 +35,6 @@ final class Load {
     /** The result of one wrk run: requests per second, median and tail latency, and CPU time. */
     record Result(double perSecond, double medianMillis, double slowMillis, double cpuMicros) {}
 
-    /** @param options the command line options of wrk */
     Result run(String address, int port, int seconds, String options) {
         long before = spent();
         String said = site.in(

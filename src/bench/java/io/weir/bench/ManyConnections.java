@@ -20,7 +20,9 @@ final class ManyConnections implements Part {
 
     private static final String WEIR = "weir";
 
-    /** The time limits of this benchmark are for this many connections, and grow in proportion above that. */
+    /**
+     * The time limits below apply to this number of connections. With more connections, the limits grow in proportion.
+     */
     private static final int MILLION = 1_000_000;
 
     private static final Addresses OTHER_CLIENTS = new Addresses(

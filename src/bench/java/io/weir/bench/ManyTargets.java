@@ -11,7 +11,9 @@ import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Measures the cost of querying a node, from a hundred health-checked targets up to nearly the data path's limit. */
+/**
+ * Measures the cost of querying a node as its number of targets grows from 100 to 16,000, near the data path's limit.
+ */
 final class ManyTargets implements Part {
 
     private static final String WEIR = "weir";
@@ -21,8 +23,8 @@ final class ManyTargets implements Part {
     private static final String SCRAPE = "curl -sf http://127.0.0.1:9090/metrics";
 
     /**
-     * The memory that this benchmark once measured for a node with {@link #FEW} targets and a fixed heap of 128 MB. It
-     * serves as the baseline.
+     * The baseline for memory use. An earlier run measured it on a node with {@link #FEW} targets and a fixed heap of
+     * 128 MB.
      */
     private static final int FEW_MEGABYTES = 144;
 

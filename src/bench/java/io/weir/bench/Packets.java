@@ -249,8 +249,9 @@ final class Packets implements Part {
     }
 
     static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
-        // A flow's timestamp is rewritten at most once a second. Aging the flows includes that cost, which matters only
-        // with many flows, where each flow gets few packets per second.
+        // The data path rewrites a flow's timestamp at most once a second. That write matters only with many flows,
+        // because each flow then gets few packets per second. In that case, age the flows so that the write is
+        // measured.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
     }
 

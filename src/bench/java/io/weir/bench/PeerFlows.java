@@ -21,8 +21,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Measures the cost of storing other nodes' flows in the BPF flow table: their memory, the time to insert them, and the
- * time for the first packet of such a flow, which makes the flow local.
+ * Measures the cost of storing other nodes' flows in the BPF flow table: the memory, the insertion time, and the time
+ * to take over such a flow when its first packet arrives.
  */
 final class PeerFlows implements Part {
 
@@ -147,7 +147,10 @@ final class PeerFlows implements Part {
                 Duration.ofSeconds(1));
     }
 
-    /** Measures how a million replicated flows affect new connections, and the cost of each one's first packet. */
+    /**
+     * Measures how a million replicated flows slow down new connections. Also times the first packet of a replicated
+     * flow.
+     */
     private static void packets(Driver driver, WeirTables.Wire wire, Addresses net, Effort effort, Consumer<Row> rows) {
         try (WeirTables without = new WeirTables(CONNECTIONS, wire);
                 WeirTables with = WeirTables.withPeers(CONNECTIONS, wire);

@@ -33,7 +33,7 @@ final class ProbeLoad implements HealthProber.Sink {
     private final Map<ProxyTarget, Series> results = new ConcurrentHashMap<>();
     private volatile boolean counts;
 
-    /** The offsets of one target's results within the check interval. */
+    /** The times of one target's health check results, and its number of failed checks. */
     private static final class Series {
         private final long[] at;
         private int size;

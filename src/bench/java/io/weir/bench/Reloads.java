@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.weir.bench.AdminCalls.Call;
 import java.util.function.Consumer;
 
-/** Measures a reload of a file in which the weights of all targets of a thousand proxies have changed. */
+/** Measures a configuration reload that changes every target weight in a thousand proxies. */
 final class Reloads implements Part {
 
     private static final String WEIR = "weir";

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.concurrent.Callable;
 
 /**
- * The namespaces of a client, a load balancer and a backend in a row. All addresses of 10.0.0.0/8 and fd10::/64 are behind the
- * client; only a generator uses them.
+ * Three network namespaces in a chain: client, load balancer and backend. The prefixes 10.0.0.0/8 and fd10::/64 are
+ * routed to the client, and only the packet generator uses them.
  */
 final class Router implements AutoCloseable {
 
@@ -87,7 +87,6 @@ final class Router implements AutoCloseable {
         return namespaces.in(role, line);
     }
 
-    /** The path of a namespace. */
     Path path(String role) {
         return namespaces.path(role);
     }

@@ -17,7 +17,9 @@ final class Scrape implements Part {
     private static final int PROXIES = 100;
     private static final int TARGETS = 10 * PROXIES;
 
-    /** The number of connections per proxy: enough that almost every one of its ten targets gets one. */
+    /**
+     * The number of connections per proxy. It is high enough that almost all ten targets of a proxy get a connection.
+     */
     private static final int CONNECTIONS = 80;
 
     private static final int WARM = 20;

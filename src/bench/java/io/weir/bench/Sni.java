@@ -19,14 +19,14 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 
-/** Measures routing by TLS server name: handshakes, their processor time and latency, and one stream. */
+/** Measures SNI routing: the rate, CPU time and latency of TLS handshakes, and the throughput of one TCP stream. */
 final class Sni implements Part {
 
     private static final int CONNECTIONS = 64;
 
     /**
-     * This benchmark runs this many times the usual number of rounds, because a load balancer's cost per handshake is
-     * smaller than the noise on a shared machine.
+     * The factor by which this benchmark multiplies the usual number of rounds. It needs more rounds because the cost
+     * per handshake is smaller than the noise on a shared machine.
      */
     private static final int ROUNDS_FACTOR = 5;
 

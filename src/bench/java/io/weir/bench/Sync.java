@@ -27,7 +27,7 @@ final class Sync implements Part {
 
     private static final int FLOWS = 1_000_000;
 
-    /** The interval at which the reader of the data path's events polls. */
+    /** The interval between two polls for data path events. */
     private static final long LOOK_NANOS = 2_000_000;
 
     private static final NodeId ONE = new NodeId("lb-1");

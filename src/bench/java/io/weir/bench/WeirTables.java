@@ -50,7 +50,7 @@ final class WeirTables implements AutoCloseable {
     /** The size of the Maglev lookup table. Weir would choose this size for 1,000 targets. */
     private static final int SLOTS = 65537;
 
-    /** A target group's offset in the members map is its offset in the slots map divided by this number. */
+    /** The ratio between a target group's offsets in two BPF maps: members offset = slots offset / this number. */
     private static final int SLOTS_A_MEMBER = 16;
 
     /** The name of the single proxy in these tables. */
@@ -81,7 +81,6 @@ final class WeirTables implements AutoCloseable {
         this(connections, wire, TCP);
     }
 
-    /** @param protocol the protocol of the installed flows */
     WeirTables(int connections, Wire wire, int protocol) {
         this(new Sizes(connections), wire, protocol);
     }
@@ -236,7 +235,8 @@ final class WeirTables implements AutoCloseable {
     }
 
     /**
-     * Fails if any packet was counted under a reason other than these, which means the wrong code path was measured.
+     * Checks that the benchmark measured the intended code path. Fails if any packet has a reason code that is not
+     * allowed.
      */
     void requireOnly(Reason... allowed) {
         Map<Reason, Long> reasons = reasons();

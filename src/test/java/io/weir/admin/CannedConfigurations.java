@@ -15,7 +15,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/** A fake store with one configuration revision, and a peer that runs another. It only records changes. */
+/**
+ * A fake store with one configuration revision. A fake peer runs a different revision. Changes are recorded but not
+ * applied.
+ */
 public final class CannedConfigurations implements Configurations, Revisions {
 
     private static final Revision FIRST = Revision.of(

@@ -76,7 +76,7 @@ class HiddenSecretsTest {
     }
 
     @Test
-    void changes_and_errors_do_not_show_the_arguments_of_programs() {
+    void diffs_and_error_messages_hide_the_arguments_of_check_commands() {
         Desired one = withCommands("\"db\" [\"/bin/check\" \"-p\" \"s3cret\"]");
         Desired other = withCommands("\"db\" [\"/bin/check\" \"-p\" \"new-s3cret\"]");
 

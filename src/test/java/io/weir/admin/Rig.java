@@ -103,7 +103,7 @@ public final class Rig implements AutoCloseable {
     public final Feed<Sourced<FlowEvent>> sourced = new Feed<>();
     /** Tests publish the results of DNS lookups through this feed. */
     public final Feed<NameStatus> lookups = new Feed<>();
-    /** The active connections of each target in the data path's counters. */
+    /** The number of active connections that the fake data path reports for each target. */
     public final AtomicLong active = new AtomicLong();
 
     /** The addresses of this host. */
@@ -119,7 +119,9 @@ public final class Rig implements AutoCloseable {
     public volatile Optional<String> firstChecks = Optional.empty();
     public final Engine engine = new Engine(dataplane, index -> active.get(), TargetCounters.NONE).start();
 
-    /** The targets that this node does not check itself, each with the cluster nodes that check it. */
+    /**
+     * Maps a target to the peers that run its health checks. It contains only targets that this node does not check.
+     */
     public final Map<ProxyTarget, Set<NodeId>> elsewhere = new ConcurrentHashMap<>();
 
     public final EngineOperations operations = new EngineOperations(engine, new Canned(lookups, elsewhere), () -> {});

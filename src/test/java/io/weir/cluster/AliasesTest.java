@@ -37,7 +37,7 @@ class AliasesTest {
     }
 
     @Test
-    void an_alias_expires_because_a_vip_can_move() {
+    void the_mapping_from_a_vip_to_a_cluster_member_expires() {
         aliases.answered(VIP, OWN, 0);
         assertThat(aliases.resolve(VIP, Aliases.VALID_NANOS - 1)).isEqualTo(OWN);
         assertThat(aliases.resolve(VIP, Aliases.VALID_NANOS)).isEqualTo(VIP);

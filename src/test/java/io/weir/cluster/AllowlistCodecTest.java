@@ -117,7 +117,7 @@ class AllowlistCodecTest {
     }
 
     @Test
-    void encoding_a_membership_record_notifies_the_listener_of_the_member_status() {
+    void the_listener_gets_the_member_status_when_a_membership_record_is_encoded() {
         codec.bytes(gossip(message("sc/membership/gossip", memberRecord(MemberStatus.SUSPECT, 3))));
         assertThat(sightings).containsExactly(new Sighting(TWO, MemberStatus.SUSPECT, 3));
     }
@@ -157,7 +157,7 @@ class AllowlistCodecTest {
     }
 
     @Test
-    void a_message_whose_content_does_not_match_its_qualifier_is_refused() {
+    void a_message_is_refused_if_its_content_does_not_match_its_type() {
         for (Message wrong : List.of(
                 message("sc/fdetector/ping", memberRecord(MemberStatus.ALIVE, 0)),
                 message("sc/membership/sync", new byte[0]),

@@ -31,7 +31,10 @@ public final class Fabric implements AutoCloseable {
 
     public static final Keyring KEYS = Keyring.parse("keys", "01".repeat(32));
 
-    /** With these settings, a node is declared dead after 1.5 s among 2 or 3 nodes, and after 2.25 s among 4 to 7. */
+    /**
+     * Fast failure detection: a node is declared dead after 1.5 s with 2 or 3 nodes, and after 2.25 s with 4 to 7
+     * nodes.
+     */
     static final Detection QUICK = new Detection(Duration.ofMillis(250), Duration.ofMillis(150), 2, 3);
 
     private static final Gossip GOSSIP =
@@ -97,7 +100,7 @@ public final class Fabric implements AutoCloseable {
         return membership;
     }
 
-    /** Creates the peer links of an impostor: a non-member that uses the name of a node that started earlier. */
+    /** Creates the peer links of an impostor, which is not a cluster member but uses the name of a running node. */
     Links strange(int node, NodeId name) throws IOException {
         Identity identity = new Identity(
                 name, new UUID(Long.MAX_VALUE, 0), new PeerAddress(net + (100 + node), PORT), Duration.ZERO);
@@ -109,7 +112,7 @@ public final class Fabric implements AutoCloseable {
         return Optional.ofNullable(nodes.get(node)).orElseThrow();
     }
 
-    /** Returns whether every given node sees exactly the given nodes as the cluster's members. */
+    /** Returns whether the given nodes all see each other, and no other node, as cluster members. */
     public boolean agree(int... members) {
         List<NodeId> names =
                 IntStream.of(members).mapToObj(Fabric::name).sorted().toList();

@@ -99,7 +99,7 @@ class MembershipTest {
     }
 
     @Test
-    void frames_for_one_member_never_reach_another_node_that_answers_at_its_address() throws IOException {
+    void a_frame_is_not_delivered_if_the_wrong_node_answers_at_the_address_of_its_recipient() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             Set<String> heard = ConcurrentHashMap.newKeySet();
             for (int i = 1; i <= 3; i++) {
@@ -159,7 +159,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_node_with_another_key_never_joins_and_is_counted() throws IOException {
+    void a_node_with_the_wrong_key_cannot_join_and_its_attempts_are_counted() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             fabric.start(1);
             fabric.start(2);
@@ -193,7 +193,8 @@ class MembershipTest {
             fabric.start(2);
             Await.until("both have joined", () -> fabric.agree(1, 2));
             Membership later = fabric.start(3, Fabric.name(1), Fabric.KEYS, Fabric.QUICK);
-            // The younger node is normally excluded, but for start times this close, random boot ids decide.
+            // The cluster normally excludes the younger node. These two start almost together, so their random boot ids
+            // decide which node is excluded.
             Await.until(
                     "one of them stays out",
                     () -> later.olderNamesake().isPresent()
@@ -204,7 +205,7 @@ class MembershipTest {
     }
 
     @Test
-    void frames_from_a_second_node_that_uses_the_name_of_a_member_are_dropped() throws IOException {
+    void frames_are_dropped_if_their_sender_impersonates_a_member() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             Set<Byte> heard = ConcurrentHashMap.newKeySet();
             fabric.start(1);

@@ -74,7 +74,7 @@ class RosterTest {
     }
 
     @Test
-    void a_node_dies_and_comes_back() {
+    void a_dead_node_can_join_again() {
         peers.added(LB2, BOOT, HERE, 0);
         assertThat(peers.removed(BOOT, 5)).containsExactly(new Died(LB2, BOOT, HERE));
         assertThat(peers.address(LB2)).isEmpty();
@@ -136,7 +136,7 @@ class RosterTest {
     }
 
     @Test
-    void the_death_of_a_second_node_with_a_duplicate_name_causes_no_event() {
+    void no_event_is_reported_when_the_second_of_two_nodes_with_the_same_name_dies() {
         peers.added(LB2, BOOT, HERE, 0);
         peers.added(LB2, LATER, THERE, 0);
         assertThat(peers.removed(LATER, 0)).isEmpty();

@@ -150,7 +150,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void a_circuit_opened_or_closed_on_any_node_changes_on_all() {
+    void any_node_can_open_or_close_a_circuit_breaker_for_the_whole_cluster() {
         nodes.get(0)
                 .engine
                 .submit(new Event.ForceCircuit(Optional.empty(), ENDPOINT, CircuitAction.OPEN))
@@ -166,7 +166,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void a_reported_target_failure_applies_until_a_local_check_passes_or_the_reporter_dies() {
+    void a_failure_report_from_a_peer_applies_until_a_local_check_passes_or_that_peer_dies() {
         healthIs(1, Status.HEALTHY, "");
         healthIs(2, Status.HEALTHY, "");
         healthIs(0, Status.UNHEALTHY, "connection refused");
@@ -214,7 +214,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void an_operators_broadcast_applies_on_all_nodes() {
+    void an_operator_can_broadcast_a_target_failure_to_all_nodes() {
         assertThat(nodes.get(0).facts.broadcast(new Decision.Checked(TARGET, false, "being repaired")))
                 .isTrue();
         Await.until("all know", () -> nodes.stream().allMatch(node -> node.weight() == 0));
@@ -229,7 +229,7 @@ class SharedFactsTest {
     }
 
     @Test
-    void sides_of_a_partition_agree_again_when_it_heals() {
+    void nodes_agree_on_target_state_again_after_a_partition_heals() {
         fabric.cut(1, 2);
         fabric.cut(1, 3);
         Await.until("they part", () -> fabric.agree(2, 3));

@@ -30,7 +30,7 @@ class OtherFormatTest {
     }
 
     @Test
-    void the_error_has_the_line_of_the_first_key() {
+    void the_error_gives_the_line_number_of_the_first_key() {
         assertThat(refused("\n{\n\n  \"proxies\": []}\n").lines()).containsExactly("lb.json:4: " + JSON);
         assertThat(refused("\n# balancer\nproxies:\n").lines()).containsExactly("lb.json:3: " + YAML);
     }

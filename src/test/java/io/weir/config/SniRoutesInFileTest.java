@@ -64,7 +64,7 @@ class SniRoutesInFileTest {
     }
 
     @Test
-    void the_first_route_above_the_limit_is_reported() {
+    void the_error_for_too_many_sni_routes_names_the_first_excess_route() {
         Proxy one = file.runnable().proxies().getFirst();
         Proxy many = one.withSniRoutes(
                 Collections.nCopies(SniRoute.MAX_ROUTES, one.sniRoutes().getFirst()));

@@ -37,7 +37,7 @@ class StoredListTest {
     }
 
     @Test
-    void a_list_stored_in_format_1_is_read_without_its_file() {
+    void a_stored_access_list_in_format_1_is_readable_without_its_source_file() {
         assertThat(StoredList.attach(TEXT, List.of(StoredList.of(LIST, "lb 1", 1_790_000_000_000L))))
                 .isEqualTo(TEXT + FORMAT_1);
         assertThat(allowed(TEXT + FORMAT_1)).isEqualTo(LIST.all());

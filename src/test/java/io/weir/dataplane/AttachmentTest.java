@@ -79,7 +79,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void refused_first_attachment_leaves_no_hooks_or_pins() throws Exception {
+    void a_failed_first_attach_leaves_no_hooks_or_pins() throws Exception {
         namespaces.in("lb", "ip link add tunnel type vxlan id 7 dstport 4789");
         inside(() -> {
             int index = NetworkInterfaces.index("tunnel").orElseThrow();
@@ -143,7 +143,10 @@ class AttachmentTest extends KernelDataplaneFixture {
         });
     }
 
-    /** The kernel refuses XDP on the lower interface while the macvlan has XDP, so Weir detaches the macvlan first. */
+    /**
+     * The kernel refuses XDP on an interface while a macvlan above it has XDP. Weir therefore first detaches its
+     * program from the macvlan.
+     */
     @Test
     void xdp_can_be_attached_below_a_macvlan_that_has_xdp() throws Exception {
         inside(() -> {
@@ -227,7 +230,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void fragment_delay_veth_pair_is_maintained_until_detach() throws Exception {
+    void the_veth_pair_that_delays_fragments_is_maintained_until_detach() throws Exception {
         String links = "ip -br link | grep -o 'weir-[0-9a-f]*-[01]@' | sort";
         String made = inside(() -> {
             open(settings).close();

@@ -104,7 +104,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void counts_of_removed_proxies_and_targets_are_deleted_before_an_index_is_reused() throws Exception {
+    void stale_connection_counters_are_deleted_before_a_target_index_is_reused() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -223,7 +223,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void maps_of_another_abi_are_copied_and_dropped() throws Exception {
+    void maps_with_another_abi_are_migrated_and_then_deleted() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);

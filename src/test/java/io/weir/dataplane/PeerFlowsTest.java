@@ -60,7 +60,7 @@ class PeerFlowsTest {
     }
 
     @Test
-    void claimed_flows_of_a_peer_are_listed_as_local_flows() {
+    void replicated_flows_are_listed_as_local_flows_after_a_takeover() {
         try (KernelDataplane dataplane = open(FLOWS);
                 ShadowTable shadows = dataplane.shadows(() -> PROXIES)) {
             List<FlowRecord> sent = new ArrayList<>();
@@ -121,7 +121,7 @@ class PeerFlowsTest {
     }
 
     @Test
-    void full_nat_flows_of_a_peer_are_stored_before_this_node_has_a_full_nat_listener() {
+    void a_node_stores_replicated_full_nat_flows_even_if_it_has_no_full_nat_listener() {
         Flow.Peer vip = flow(1).vip();
         Optional<TranslatedSource> source =
                 Optional.of(new TranslatedSource(new Flow.Peer(vip.address(), 20_000), false));
@@ -184,11 +184,11 @@ class PeerFlowsTest {
                 ShadowTable shadows = dataplane.shadows(() -> PROXIES)) {
             assertThat(dataplane.flowsOn(1)).isZero();
             shadows.put(PEER, List.of(flow(0), flow(2)));
-            assertThat(dataplane.flowsOn(2)).isPositive(); // assumed in use until a table scan has finished
+            assertThat(dataplane.flowsOn(2)).isPositive(); // a target counts as in use until a scan finishes
             Await.until("the other target is known to have none", () -> dataplane.flowsOn(2) == 0);
             assertThat(dataplane.flowsOn(1)).isPositive();
             dataplane.apply(new Write.PutTarget(3, Endpoint.of("10.0.0.3", 8080)));
-            assertThat(dataplane.flowsOn(3)).isPositive(); // assumed in use, because it is newer than the scan
+            assertThat(dataplane.flowsOn(3)).isPositive(); // no table scan has covered this new target yet
             shadows.forget(PEER);
             assertThat(dataplane.flowsOn(1)).isZero();
         }

@@ -50,7 +50,7 @@ class PinPathTest {
     }
 
     @Test
-    void data_path_attached_through_a_symlink_can_be_detached_by_its_real_path() throws Exception {
+    void a_data_path_can_be_attached_through_a_symlink_and_detached_by_its_real_path() throws Exception {
         Settings settings = Settings.DEFAULT.withPinPath(alias).withMaxConnections(1000);
         List<String> done = NetworkNamespace.run(namespaces.path("lb"), () -> {
             try (KernelDataplane dataplane = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of())) {

@@ -75,7 +75,7 @@ class TakeoverTest {
 
     @ParameterizedTest(name = "another {0}, {1}")
     @CsvSource("ABI, NATIVE")
-    void takeover_killed_after_any_step_keeps_forwarding_and_loses_no_flow(Change change, XdpMode mode)
+    void forwarding_continues_and_no_flow_is_lost_if_a_migration_crashes_after_any_step(Change change, XdpMode mode)
             throws Exception {
         killAfterEachStep(change, mode);
     }
@@ -83,8 +83,8 @@ class TakeoverTest {
     @ParameterizedTest(name = "another {0}, {1}")
     @CsvSource({"SIZE, TC", "SIZE, NATIVE", "ABI, TC"})
     @Tag("slow")
-    void takeover_by_a_new_process_survives_a_crash_after_any_step_in_tc_and_native_xdp_mode(
-            Change change, XdpMode mode) throws Exception {
+    void a_migration_survives_a_crash_after_any_step_in_tc_and_native_xdp_mode(Change change, XdpMode mode)
+            throws Exception {
         killAfterEachStep(change, mode);
     }
 
@@ -113,7 +113,7 @@ class TakeoverTest {
     }
 
     @Test
-    void a_flow_opened_during_an_upgrade_is_counted_and_expired_normally() throws Exception {
+    void a_flow_is_counted_and_expires_normally_if_it_opens_during_an_upgrade() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.NATIVE, TrafficLab.VIP, TrafficLab.TARGET))
                     .close();
@@ -246,7 +246,7 @@ class TakeoverTest {
     }
 
     @Test
-    void limit_below_the_flow_count_is_refused_and_all_flows_continue() throws Exception {
+    void a_new_connection_limit_is_refused_if_it_is_below_the_current_flow_count() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
                     .close();
@@ -265,7 +265,7 @@ class TakeoverTest {
     }
 
     @Test
-    void deleted_flows_are_evicted_to_fit_a_lower_limit() throws Exception {
+    void terminated_flows_do_not_prevent_lowering_the_connection_limit() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             for (int i = 0; i < 3; i++) {
                 try (KernelDataplane dataplane = i == 0
@@ -350,7 +350,10 @@ class TakeoverTest {
         return lab.settings().withMaxConnections(round % 2 == 0 ? 50_000 : 1000);
     }
 
-    /** Starts a migration and kills it one step later than the last call did. Returns false if it completed. */
+    /**
+     * Starts a migration and simulates a crash. Each call crashes one step later. Returns false if the migration
+     * completed.
+     */
     private boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
         int wanted = earlier.size();
         List<Step> steps = new ArrayList<>();

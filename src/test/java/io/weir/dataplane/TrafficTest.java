@@ -110,9 +110,9 @@ class TrafficTest {
     }
 
     /**
-     * The data path ignores packets that its VIP filter rules out. A wildcard listener clears that filter, which
-     * simulates the state left by the first release. The restart rebuilds it, and must include the open connection's
-     * VIP.
+     * The data path ignores packets to addresses outside its VIP filter, so a restart must keep the VIP of an open
+     * connection in that filter. The test forces the restart to rebuild the filter: a wildcard listener first clears
+     * it, to simulate an upgrade from the first release.
      */
     @Test
     void connection_of_a_removed_listener_survives_a_restart() throws Exception {

@@ -89,7 +89,8 @@ class TwoDataPathsTest {
 
     @ParameterizedTest
     @EnumSource(TcHook.Kind.class)
-    void attaching_to_another_data_paths_interface_fails_and_names_the_owner(TcHook.Kind kind) throws Exception {
+    void attaching_fails_and_names_the_owner_if_another_data_path_uses_the_interface(TcHook.Kind kind)
+            throws Exception {
         attach(0, "front0", kind);
         assertThatThrownBy(() -> attach(1, "front0", kind))
                 .isInstanceOf(DataplaneException.class)
@@ -127,7 +128,7 @@ class TwoDataPathsTest {
 
     /** Both namespaces have an interface named front0, so the name alone cannot identify the attachment. */
     @Test
-    void reading_from_another_network_namespace_reports_where_the_data_path_is_attached() throws Exception {
+    void a_reader_in_another_network_namespace_learns_where_the_data_path_is_attached() throws Exception {
         attach(0, "front0", TcHook.Kind.LINK);
         assertThat(inside("lb", () -> elsewhere(0))).isEmpty();
         assertThat(inside("lb", () -> hooks(0))).containsExactly("front0");

@@ -114,7 +114,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_digest_sent_by_the_owner_restores_a_flow_that_its_peer_missed() {
+    void a_digest_comparison_restores_a_flow_that_a_peer_missed() {
         nodes.run(Duration.ofMillis(500));
         openWithLostEvent(one, 1);
         nodes.compare(one);
@@ -211,7 +211,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void refused_flows_are_requested_again_when_the_table_has_space() {
+    void a_node_requests_missing_flows_again_when_its_full_table_has_space_again() {
         two.tables.capacity = 160;
         nodes.carry(one, 200);
         assertThat(two.tables.shadows).hasSize(160);

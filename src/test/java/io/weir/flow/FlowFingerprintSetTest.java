@@ -161,7 +161,7 @@ class FlowFingerprintSetTest {
      * with the same digest by Gaussian elimination. Those sets must not collide under a different key.
      */
     @Test
-    void flows_chosen_to_collide_under_one_secret_do_not_collide_under_another() {
+    void a_digest_collision_under_one_secret_does_not_occur_under_another_secret() {
         List<FlowRecord> chosen = sameSums();
         List<FlowRecord> half = chosen.subList(0, chosen.size() / 2);
         List<FlowRecord> otherHalf = chosen.subList(chosen.size() / 2, chosen.size());
@@ -189,7 +189,7 @@ class FlowFingerprintSetTest {
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
             long sum = FlowFingerprint.of(bucket.get(i), SECRET)
-                    | 1; // setting bit 0 makes only an even number of flows XOR to zero
+                    | 1; // with bit 0 set, only an even number of values can XOR to zero
             BitSet of = new BitSet();
             of.set(i);
             while (sum != 0 && sums[Long.numberOfTrailingZeros(sum)] != 0) {

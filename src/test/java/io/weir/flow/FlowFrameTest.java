@@ -101,7 +101,7 @@ class FlowFrameTest {
     @ParameterizedTest
     @CsvSource({"^03, 02, does not match the version", "ba9808, ba9800, has no scales", "00c00002, 01c00002, is not TCP"
     })
-    void an_invalid_splice_is_refused(String right, String wrong, String why) {
+    void a_frame_with_invalid_tcp_splice_data_is_refused(String right, String wrong, String why) {
         byte[] bytes = HexFormat.of().parseHex(VERSION_3.replaceFirst(right, wrong));
 
         assertThatThrownBy(() -> FlowFrameReader.read(bytes))
@@ -142,7 +142,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_replication_disabled_frame_with_a_nonzero_header_is_refused() {
+    void the_frame_that_announces_disabled_replication_must_have_a_zero_header() {
         byte[] bytes = FlowFrameWriter.write(FlowFrame.Silence.FRAME);
         bytes[2] = 1;
 
@@ -161,7 +161,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void each_additional_flow_with_the_same_listener_and_target_adds_19_bytes_to_a_frame() {
+    void a_flow_adds_19_bytes_to_a_frame_if_the_frame_already_has_its_listener_and_target() {
         ChangesWriter writer = new ChangesWriter();
         writer.add(true, Flows.numbered(1));
         int one = writer.bytes();

@@ -37,7 +37,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_flow_forwarded_by_two_nodes_stays_replicated_if_one_disables_replication() {
+    void a_flow_stays_replicated_if_two_nodes_forward_it_and_one_disables_replication() {
         SideBySide.Node three = nodes.add("lb-3");
         nodes.carry(one, 100);
         for (int second = 0; second < 3; second++) {
@@ -55,7 +55,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_malformed_frame_from_a_peer_without_replication_breaks_the_sync_only_briefly() {
+    void a_node_regains_sync_after_a_malformed_frame_from_a_non_replicating_peer() {
         nodes.leave(one);
         nodes.startUnshared(one);
         nodes.run(Duration.ofSeconds(1));
@@ -128,7 +128,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void an_active_flow_is_replicated_again_to_a_peer_on_which_it_timed_out() {
+    void a_node_gets_a_copy_of_an_active_flow_after_its_own_entry_times_out() {
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
         two.packet(1);
@@ -169,7 +169,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_eventually_takes_over_the_flows_that_no_other_survivor_took_over() {
+    void a_survivor_eventually_takes_over_all_unclaimed_flows_of_a_dead_node() {
         nodes.carry(one, 100);
         nodes.kill(one, Set.of(two.id, new NodeId("lb-3"))); // lb-3 does not exist, so its share stays unclaimed
         nodes.run(Duration.ofSeconds(1));
@@ -181,7 +181,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_restarted_node_claims_the_flows_of_a_dead_peer() {
+    void a_restarted_node_takes_over_the_flows_of_a_dead_peer() {
         nodes.carry(one, 100);
         nodes.kill(two);
         nodes.kill(one);
@@ -241,7 +241,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_restarted_peer_claims_the_flows_that_a_node_lost_in_a_reboot() {
+    void a_restarted_node_takes_over_the_flows_that_its_peer_lost_in_a_reboot() {
         nodes.carry(one, 100);
         nodes.kill(two);
         nodes.kill(one);
@@ -254,7 +254,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_peer_claims_the_flows_that_a_node_lost_in_a_reboot() {
+    void a_node_takes_over_the_flows_that_its_peer_lost_in_a_reboot() {
         nodes.carry(one, 100);
         nodes.restart(one, false);
         nodes.run(Duration.ofSeconds(1));

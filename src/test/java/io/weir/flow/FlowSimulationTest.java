@@ -42,12 +42,12 @@ class FlowSimulationTest {
     }
 
     @Test
-    void a_clean_restart_never_leaves_a_flow_owned_by_two_nodes() {
+    void no_flow_has_two_owners_after_a_clean_restart() {
         Seed.times(CASES, FlowSimulationTest::cleanRestarts);
     }
 
     @Test
-    void flows_of_a_departed_node_are_claimed_once_even_if_survivors_restart() {
+    void flows_of_a_departed_node_are_taken_over_once_even_if_survivors_restart() {
         Seed.times(CASES, FlowSimulationTest::departure);
     }
 

@@ -66,7 +66,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void a_sync_check_requested_during_a_repair_succeeds_only_when_the_repair_ends() {
+    void a_sync_check_waits_for_a_running_repair_to_end() {
         syncEmptyTable();
         receive(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
         assertThat(stream.isInSync()).isTrue();
@@ -141,7 +141,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void stream_restarts_without_any_flows_do_not_count_as_sync_progress() {
+    void restarting_an_empty_stream_does_not_count_as_sync_progress() {
         for (int attempt = 1; attempt < 20; attempt++) {
             receive(new FlowFrame.Hello(new FlowFrame.Head(attempt, 1, 0), 1, SECRET));
         }

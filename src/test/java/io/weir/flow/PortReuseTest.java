@@ -8,8 +8,8 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests source port reuse. A client opens a second connection with the same 5-tuple, and a node that was offline then
- * reports the first, stale connection to its peers.
+ * Tests source port reuse. While a node is offline, its client opens a second connection with the same 5-tuple. When
+ * the node returns, it reports the stale first connection to its peers.
  */
 class PortReuseTest {
 
@@ -51,7 +51,7 @@ class PortReuseTest {
     }
 
     @Test
-    void an_older_connection_with_the_same_5_tuple_is_fetched_again_when_the_newer_one_ends() {
+    void a_node_fetches_the_older_connection_again_when_a_newer_one_with_its_5_tuple_ends() {
         SideBySide.Node two = openLater();
         two.close(1);
         nodes.start(two, true);

@@ -33,13 +33,16 @@ final class SideBySide {
     /** The maximum number of frames in transit. */
     int room = 1_000;
 
-    /** The nodes that simulate an old version without spliced (SNI-routed) flows. Changes affect only new links. */
+    /**
+     * These nodes simulate an old version that cannot replicate SNI-routed flows. Editing the set affects only new
+     * links.
+     */
     final Set<NodeId> earlier = new TreeSet<>();
 
-    /** The nodes that simulate an old version that can replicate SNI-routed flows, but not full NAT flows. */
+    /** These nodes simulate an old version that can replicate SNI-routed flows, but not full NAT flows. */
     final Set<NodeId> withoutSources = new TreeSet<>();
 
-    /** The nodes that simulate an old version that can replicate all flows, but not their FIN and RST flags. */
+    /** These nodes simulate an old version that can replicate all flows, but not their FIN and RST flags. */
     final Set<NodeId> withoutCloseFlags = new TreeSet<>();
 
     final class Node {
@@ -158,7 +161,9 @@ final class SideBySide {
         living.values().forEach(other -> other.exchange.dead(node.id, survivors, now));
     }
 
-    /** Kills two nodes at once. The survivors detect the second death {@code between} later than the first. */
+    /**
+     * Kills two nodes at once. The survivors detect the first death immediately, and the second after the given delay.
+     */
     void kill(Node first, Node second, Duration between) {
         living.remove(first.id);
         living.remove(second.id);
@@ -211,7 +216,7 @@ final class SideBySide {
         living.values().forEach(node -> node.exchange.tick(now));
     }
 
-    /** Lets time pass in which no node does anything. */
+    /** Advances the clock without running any node. */
     void skip(Duration time) {
         now += time.toNanos();
     }

@@ -52,7 +52,7 @@ final class Site {
         long lastPacket;
         boolean over;
 
-        /** Whether a packet reached a node that should have known the connection by then but did not, causing a RST. */
+        /** Whether the connection was reset because a node still lacked its flow after the allowed replication lag. */
         boolean reset;
 
         Conversation(Key key, Way way, long opened) {

@@ -56,7 +56,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void spliced_flows_of_a_dead_node_are_claimed_at_once_by_nodes_that_support_them() {
+    void a_node_that_supports_spliced_flows_takes_them_over_at_once_when_their_owner_dies() {
         IntStream.range(0, 50).forEach(number -> one.splice(number, number));
         nodes.run(MOMENT);
         nodes.kill(one);
@@ -77,7 +77,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void a_spliced_flow_that_replaces_the_flow_of_an_older_node_causes_no_resync() {
+    void an_older_node_needs_no_resync_when_a_spliced_flow_replaces_one_of_its_flows() {
         earlier.open(1);
         nodes.run(MOMENT);
         one.splice(1, 7);

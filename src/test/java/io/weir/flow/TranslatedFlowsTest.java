@@ -80,7 +80,7 @@ class TranslatedFlowsTest {
     }
 
     @Test
-    void full_nat_flows_count_as_unprotected_if_no_peer_could_take_them_over() {
+    void full_nat_flows_count_as_unreplicated_if_no_peer_could_take_them_over() {
         open(1, Flows.numbered(1), 2001, false);
         open(2, Flows.numbered(2), 2002, true);
         nodes.run(MOMENT);

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 class HiddenFieldsTest {
 
     /**
-     * The records with hidden fields, each with the classes that may call its constructors to create it from scratch.
-     * All other code must copy the record with a {@code with} method.
+     * Maps each record with hidden fields to the classes that may call its constructors. All other code must copy the
+     * record with a {@code with} method.
      */
     private static final Map<Class<?>, List<String>> CREATORS = Map.of(
             Proxy.class, List.of("ProxyKeys", "Flags"),
@@ -153,7 +153,7 @@ class HiddenFieldsTest {
                 control);
     }
 
-    /** Calls a {@code with} method once for each of the record's values that fits its parameter type. */
+    /** Calls a {@code with} method with each value of the record that has the right type, and returns the copies. */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();
         for (Method accessor : record.getClass().getDeclaredMethods()) {

@@ -19,7 +19,7 @@ class ProxyTest {
     private final Proxy retrying = plain.with(RETRIES, 2);
 
     @Test
-    void options_count_for_equality_and_a_default_value_equals_an_unset_option() {
+    void equals_compares_options_and_treats_an_unset_option_as_its_default() {
         assertThat(plain.option(RETRIES)).isZero();
         assertThat(retrying).isNotEqualTo(plain).isNotEqualTo(plain.with(RETRIES, 3));
         assertThat(retrying).isEqualTo(plain.with(RETRIES, 2)).asString().contains("retries=2");

@@ -103,7 +103,8 @@ class CircuitLoopTest {
                 loop.run(behavior, seconds);
                 assertThat(loop.circuit).as("%s", behavior).isNotInstanceOf(Closed.class);
 
-                // The seconds are for: late errors, the reset timeout, the ramp-up of trial traffic, and the trial.
+                // Wait 30 s for late errors, 30 s for the reset timeout, 21 s for the trial traffic to ramp up, and 31
+                // s for the trial's results.
                 loop.run(Behavior.GOOD, 30 + 30 + 21 + 31);
 
                 assertThat(loop.circuit).as("%s", behavior).isInstanceOf(Closed.class);

@@ -54,8 +54,8 @@ class CircuitTest {
     }
 
     /**
-     * Each step of a script is a time in seconds, optionally followed by {@code started/concluded/errors} or an
-     * operator's action. The last column lists the resulting states.
+     * Each step of a script starts with a time in seconds. It may continue with an operator's action, or with
+     * connection counts in the form {@code started/concluded/errors}. The last column lists the resulting states.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -168,7 +168,10 @@ class CircuitTest {
         };
     }
 
-    /** Returns the named circuit state at time 0. SETTLED, WAITED and the default became half-open long ago. */
+    /**
+     * Returns a circuit breaker in the named state at time 0. For SETTLED, WAITED and any unlisted name, the breaker
+     * has been half-open for a long time.
+     */
     private static Circuit state(String name) {
         long longAgo = -100_000;
         Circuit fresh = new HalfOpen(Trial.start(60, 3, 0), 60);

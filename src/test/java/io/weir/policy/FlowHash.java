@@ -38,11 +38,8 @@ public final class FlowHash {
     }
 
     /**
-     * The hash of a flow by its first packet.
-     *
-     * @param source the client
-     * @param destination the VIP, of the same family
-     * @return 32 bits, unsigned
+     * Returns the unsigned 32-bit hash of a flow's 5-tuple. The source is the client, and the destination is the VIP.
+     * Both addresses must have the same family.
      */
     public int of(IpAddress source, int sourcePort, IpAddress destination, int destinationPort, Protocol protocol) {
         long ports = ((long) sourcePort << 16 | destinationPort) << 32 | protocol.number();
@@ -64,7 +61,7 @@ public final class FlowHash {
         return by(seed, Optional.empty()).ofClient(client);
     }
 
-    /** The slot for a hash. Uses a multiplication, because a remainder would need a division. */
+    /** Maps a hash to a table slot. It uses multiply-and-shift instead of modulo, to avoid a division. */
     public static int slot(int hash, int size) {
         return (int) ((hash & 0xffffffffL) * size >>> 32);
     }

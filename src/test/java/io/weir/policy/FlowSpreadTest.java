@@ -84,7 +84,7 @@ class FlowSpreadTest {
         return sum;
     }
 
-    /** The chi-square value that chance exceeds once in a thousand (Wilson and Hilferty's approximation). */
+    /** Returns the critical chi-square value for p = 0.001, using the Wilson-Hilferty approximation. */
     private static double critical(int degrees) {
         double part = 2.0 / (9 * degrees);
         return degrees * Math.pow(1 - part + SIGNIFICANCE_Z * Math.sqrt(part), 3);

@@ -58,7 +58,7 @@ class HybridClockTest {
     }
 
     @Test
-    void an_update_to_a_future_dated_value_gets_an_even_later_timestamp() {
+    void an_update_gets_a_later_timestamp_even_if_the_old_timestamp_is_in_the_future() {
         HybridTime farAhead = new HybridTime(9_000_000, 4, TWO);
 
         assertThat(HybridClock.of(ONE).ticked(1_000).after(Optional.of(farAhead)))

@@ -82,7 +82,7 @@ class LeastConnectionsLoopTest {
     }
 
     @Test
-    void a_target_that_is_eight_times_slower_holds_twice_the_connections() {
+    void a_target_holds_twice_as_many_connections_if_they_last_eight_times_longer() {
         Loop loop = new Loop(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
             loop.update(new Fluid(8, 1));

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MaglevTest {
 
     @Test
-    void the_order_of_the_config_does_not_matter() {
+    void the_table_does_not_depend_on_the_order_of_the_targets() {
         List<Endpoint> targets = targets(20);
         List<Endpoint> shuffled = new ArrayList<>(targets);
         Collections.shuffle(shuffled, new Random(1));
@@ -90,7 +90,7 @@ class MaglevTest {
     /** At most 10 % of all slots move in addition to those that the new weights require. */
     @ParameterizedTest
     @ValueSource(strings = {"50 30 20 > 50 25 25", "50 50 > 60 40", "25 25 25 25 > 25 25 49 1", "1 99 > 50 50"})
-    void changing_a_weight_moves_hardly_more_slots_than_necessary(String change) {
+    void a_weight_change_moves_close_to_the_minimum_number_of_slots(String change) {
         int[] before = numbers(change.split(" > ")[0]);
         int[] after = numbers(change.split(" > ")[1]);
         int[] old = Maglev.slots(targets(before.length), before, 16411);

@@ -146,7 +146,7 @@ class SharedFactTest {
     }
 
     @Test
-    void all_nodes_pick_the_same_of_two_simultaneous_health_reports() {
+    void all_nodes_break_a_tie_between_simultaneous_health_reports_in_the_same_way() {
         Health one = new Health(false, "connection refused", at(5, ONE));
         Health two = new Health(true, "", at(5, TWO));
         assertThat(SharedFact.merge(one, two))
@@ -175,7 +175,7 @@ class SharedFactTest {
     }
 
     @Test
-    void facts_of_different_kinds_are_not_merged() {
+    void different_kinds_of_target_state_are_not_merged() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> SharedFact.merge(circuit("1 OPEN 1"), new Health(true, "", at(1, ONE))))
                 .withMessage("CIRCUIT is not merged with HEALTH");

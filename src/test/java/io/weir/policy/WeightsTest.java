@@ -125,7 +125,7 @@ class WeightsTest {
     }
 
     @Test
-    void table_shares_equal_the_configured_weights_if_none_is_reduced() {
+    void lookup_table_shares_equal_the_configured_weights_if_no_weight_is_reduced() {
         assertThat(Weights.effective(candidates("50 30-u 20")))
                 .extracting(Effective::parts)
                 .containsExactly(50, 0, 20);
@@ -140,7 +140,7 @@ class WeightsTest {
     }
 
     @Test
-    void slow_start_is_refused_as_a_reason_to_exclude_a_target() {
+    void slow_start_is_not_a_valid_reason_to_exclude_a_target() {
         assertThatThrownBy(() -> new Exclusion(Cause.RECOVERING, ""))
                 .hasMessage("'recovering' only lowers a weight and cannot be an exclusion");
     }

@@ -23,7 +23,7 @@ class DnsCacheFileTest {
     }
 
     @Test
-    void names_survive_a_round_trip_except_those_without_addresses() throws Exception {
+    void only_names_with_addresses_are_written_and_read_back() throws Exception {
         DnsCacheFile file = new DnsCacheFile(directory.resolve("new").resolve("names"));
         SortedMap<String, List<IpAddress>> names = new TreeMap<>();
         names.put("web.test", addresses("10.0.0.1", "2001:db8::1"));

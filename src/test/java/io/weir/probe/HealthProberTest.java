@@ -183,7 +183,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_target_that_is_not_checked_any_more_is_healthy() {
+    void a_target_counts_as_healthy_after_its_checks_are_disabled() {
         world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
         world.prober.setTargets(one(check(Type.TCP, 1000, 500, 1, 1)));
         world.pass(2000);
@@ -252,7 +252,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_check_that_began_before_a_requested_recheck_cannot_mark_the_target_healthy() {
+    void a_recheck_request_discards_the_success_of_a_check_that_is_already_running() {
         world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 3)));
         world.pass(30_000);
         world.prober.checkNow(TARGET);

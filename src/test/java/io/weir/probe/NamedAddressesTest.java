@@ -11,8 +11,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests which addresses of a host name are used after a series of DNS answers. Each address is written as its last
- * byte, and {@code -} is an empty answer. An answer that starts with address 0 is treated as the name's complete
- * address list, and any other answer as a possibly partial list.
+ * byte, and {@code -} is an empty answer. If an answer starts with address 0, it counts as the complete address list.
+ * Any other answer may be partial.
  */
 class NamedAddressesTest {
 

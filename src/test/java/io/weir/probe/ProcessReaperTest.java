@@ -87,7 +87,7 @@ class ProcessReaperTest {
         Await.until("the children have ended", () -> processes.stream().noneMatch(ProcessReaperTest::isRunning));
     }
 
-    /** Tests for a command instead of using isAlive(), because isAlive() is also true for a zombie process. */
+    /** Returns whether the process still has an executable. isAlive() would also be true for a zombie process. */
     private static boolean isRunning(ProcessHandle process) {
         return process.info().command().isPresent();
     }

@@ -115,7 +115,7 @@ class ScheduleTest {
     }
 
     @Test
-    void a_new_interval_applies_at_once_and_a_running_task_stays_running() {
+    void a_new_interval_applies_at_once_but_does_not_restart_a_running_task() {
         schedule.setTasks(Map.of("a", Duration.ofMillis(60_000)), 0);
         assertThat(schedule.begin("a")).isTrue();
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
@@ -125,7 +125,7 @@ class ScheduleTest {
     }
 
     @Test
-    void next_returns_the_due_time_of_the_next_task() {
+    void the_schedule_reports_when_the_next_task_is_due() {
         assertThat(schedule.next()).isEmpty();
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
         long next = schedule.next().orElseThrow();

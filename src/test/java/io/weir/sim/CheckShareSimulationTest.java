@@ -128,7 +128,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_manually_broadcast_failure_stays_in_effect_after_the_sending_node_dies() {
+    void a_failure_that_an_operator_broadcast_stays_in_effect_after_the_sending_node_dies() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.anyTarget();

@@ -147,7 +147,10 @@ final class FactPlan {
         return Optional.ofNullable(orphans.remove(dead)).orElse(Map.of());
     }
 
-    /** Returns the number of connections to a target that belonged to dead nodes and have not been taken over yet. */
+    /**
+     * Counts the connections from dead nodes to a target. Connections no longer count once another node takes them
+     * over.
+     */
     long orphans(ProxyTarget target) {
         return orphans.values().stream()
                 .mapToLong(connections -> connections.getOrDefault(target, 0L))

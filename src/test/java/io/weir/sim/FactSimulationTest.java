@@ -73,7 +73,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_circuit_opened_anywhere_is_open_everywhere_within_a_second() {
+    void all_nodes_open_a_circuit_breaker_within_a_second_after_one_node_opens_it() {
         Seed.times(200, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().faults(new Faults(0.3, 0.2, 100, 100));
@@ -104,7 +104,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_drain_waits_until_survivors_have_claimed_a_dead_nodes_connections() {
+    void a_drain_waits_until_survivors_have_taken_over_the_connections_of_a_dead_node() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().run(10_000);
@@ -136,7 +136,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_failure_seen_by_one_node_affects_only_that_node_and_all_report_the_disagreement() {
+    void all_nodes_report_a_disagreement_if_only_one_node_sees_a_target_fail() {
         Seed.times(100, random -> {
             FactCluster cluster =
                     new FactCluster(random, 3, random.nextBoolean() ? OptionalInt.of(2) : OptionalInt.empty());
@@ -165,7 +165,7 @@ class FactSimulationTest {
     }
 
     @Test
-    void a_health_disagreement_is_reported_only_if_a_target_is_reachable_from_just_some_nodes() {
+    void a_health_disagreement_is_reported_only_if_some_nodes_reach_a_target_and_others_do_not() {
         Seed.times(100, random -> {
             FactCluster cluster = new FactCluster(random, 2);
             cluster.world().run(5_000);

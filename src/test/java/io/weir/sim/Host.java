@@ -14,7 +14,7 @@ public interface Host {
     /** Returns a number that identifies this start of the node's process. */
     long boot();
 
-    /** Milliseconds of a monotonic clock that starts at boot, so each node has its own. */
+    /** Returns this node's monotonic time in milliseconds since boot. The value is not comparable between nodes. */
     long now();
 
     /** Milliseconds since 1970 by this host's wall clock, which can jump. */

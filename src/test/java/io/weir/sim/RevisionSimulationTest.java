@@ -242,7 +242,7 @@ class RevisionSimulationTest {
     }
 
     @Test
-    void all_nodes_converge_on_a_history_with_every_acknowledged_revision_and_no_refused_one() {
+    void all_nodes_keep_every_acknowledged_revision_and_no_refused_revision() {
         int[] seen = new int[4];
         for (int seed = 0; seed < 60; seed++) {
             Run run = new Run(seed, 2 + seed % 3);

@@ -37,7 +37,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_node_with_drain_sharing_disabled_ignores_peers_drains_and_does_not_delay_them() {
+    void a_node_neither_applies_nor_delays_remote_drains_if_drain_sharing_is_disabled() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             cluster.drain(ONE, TARGET);
@@ -73,7 +73,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_peers_open_circuit_applies_only_while_circuits_are_shared() {
+    void an_open_circuit_breaker_on_a_peer_applies_only_while_circuit_sharing_is_enabled() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             cluster.command(ONE, new Event.ForceCircuit(Optional.of("web"), TARGET.endpoint(), CircuitAction.OPEN));

@@ -101,7 +101,10 @@ final class SimHost implements Host {
         });
     }
 
-    /** Cuts the link to a peer. At random, the link is soon reported as down. Later, the peer is declared dead. */
+    /**
+     * Cuts the link to a peer. In half of the cases, this node soon sees the link go down. It declares the peer dead
+     * later.
+     */
     void lose(NodeId peer) {
         Link link = links.get(peer);
         if (link == null || link.broken) {

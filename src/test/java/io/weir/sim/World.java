@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  */
 public final class World {
 
-    /** The wall clock's start time, in 2026, so that a clock that jumps back is still after 1970. */
+    /** The start time of the wall clock. It is in 2026, so that a backward clock jump never gives a negative time. */
     private static final long EPOCH = 1_770_000_000_000L;
 
     /** An unreachable peer is declared dead after a random time between DEATH_AFTER_MS and DEATH_UNTIL_MS. */

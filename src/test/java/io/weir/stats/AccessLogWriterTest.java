@@ -41,7 +41,7 @@ class AccessLogWriterTest {
     }
 
     @Test
-    void each_closed_connection_is_logged_as_one_line_by_the_time_of_shutdown() throws Exception {
+    void each_closed_connection_is_logged_as_one_line_and_shutdown_flushes_the_buffer() throws Exception {
         Path path = directory.resolve("access.log");
         AccessLogWriter writer = writer(path);
         tell(1, 2);
@@ -75,7 +75,7 @@ class AccessLogWriterTest {
     }
 
     @Test
-    void buffer_overflows_are_reported_for_a_minute() {
+    void the_warning_about_a_buffer_overflow_lasts_one_minute() {
         AccessLogWriter writer = writer(directory.resolve("access.log"));
         assertThat(writer.loss(0)).isEqualTo(AccessLogLoss.NONE);
         tell(1, 2, 3, 4, 5);
@@ -98,7 +98,7 @@ class AccessLogWriterTest {
     }
 
     @Test
-    void lines_still_unwritable_at_shutdown_are_counted_as_lost() throws Exception {
+    void lines_count_as_lost_if_they_cannot_be_written_at_shutdown() throws Exception {
         Path path = directory.resolve("file/access.log");
         Files.writeString(directory.resolve("file"), "no directory");
         AccessLogWriter writer = writer(path);

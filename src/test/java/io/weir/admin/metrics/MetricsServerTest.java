@@ -84,7 +84,7 @@ class MetricsServerTest {
     }
 
     @Test
-    void open_metrics_is_returned_if_the_client_accepts_it() throws Exception {
+    void the_openmetrics_format_is_returned_if_the_client_accepts_it() throws Exception {
         HttpResponse<String> answer = ask(
                 "GET",
                 "/metrics",

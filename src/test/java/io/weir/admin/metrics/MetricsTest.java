@@ -194,7 +194,7 @@ class MetricsTest {
     }
 
     @Test
-    void traffic_is_reported_per_target_and_new_connections_per_proxy_and_target() {
+    void traffic_is_reported_per_target_and_new_connections_are_also_split_by_proxy() {
         Exposition text = read();
         assertThat(text.value("lb_connections_active", "target_ip", "10.0.0.1", "target_port", "8080"))
                 .isEqualTo(3);
@@ -366,7 +366,7 @@ class MetricsTest {
     }
 
     @Test
-    void cluster_up_is_zero_without_a_cluster() {
+    void the_cluster_up_metric_is_zero_without_a_cluster() {
         assertThat(read().value("lb_cluster_up")).isZero();
     }
 
@@ -416,7 +416,7 @@ class MetricsTest {
     }
 
     @Test
-    void the_source_port_limit_counts_only_addresses_of_the_targets_family() {
+    void the_source_port_limit_counts_only_source_addresses_in_the_same_family_as_the_target() {
         snapshot = new Snapshots()
                 .proxy(1, "web", 1, ONE)
                 .fullNat("10.0.0.81", "10.0.0.82", "fd00::81")

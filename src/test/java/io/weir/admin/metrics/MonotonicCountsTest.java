@@ -43,7 +43,7 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void only_a_limited_number_of_removed_keys_is_remembered() {
+    void the_number_of_remembered_counts_for_removed_metrics_is_limited() {
         settle(Map.of(1, row(5, 50)));
         for (int i = 0; i <= 16_384; i++) {
             counts.settle(Map.of("other " + i, Map.of(1, row(1, 1))));

@@ -60,7 +60,7 @@ class AdminApiTest {
     }
 
     @Test
-    void a_proxy_from_get_config_can_be_posted_back() {
+    void a_proxy_can_be_read_from_the_config_endpoint_and_posted_back() {
         JsonNode printed = Rig.json(rig.get("/api/v1/config")).path("proxies").get(0);
         assertThat(Rig.json(rig.get("/api/v1/proxies/web")).path("config")).isEqualTo(printed);
 

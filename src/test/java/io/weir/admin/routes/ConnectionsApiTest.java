@@ -65,7 +65,7 @@ class ConnectionsApiTest {
     }
 
     @Test
-    void stats_sum_the_connections_and_their_traffic() {
+    void the_stats_endpoint_sums_the_connections_and_their_traffic() {
         JsonNode stats = Rig.json(rig.get("/api/v1/connections/stats"));
         assertThat(stats.path("total-connections").asInt()).isEqualTo(10);
         assertThat(stats.path("total-bytes-forward").asInt()).isEqualTo(1000);

@@ -59,7 +59,7 @@ class KnownParametersTest {
     }
 
     @Test
-    void every_route_without_a_body_refuses_a_nonempty_body() {
+    void write_endpoints_refuse_an_unexpected_request_body() {
         for (Route route : rig.table().routes()) {
             if (route.request().isEmpty() && route.access() == Access.WRITE) {
                 String path = route.path().replaceAll("\\{\\w+}", "web");
@@ -90,7 +90,7 @@ class KnownParametersTest {
                 "Proxy=web                     | 422 | ?Proxy: unknown parameter \"Proxy\"; the nearest known one is \"proxy\"",
                 "proxy=wbe                     | 404 | there is no proxy 'wbe'; the nearest known one is web",
             })
-    void an_invalid_filter_ends_no_connection(String query, int status, String error) {
+    void a_delete_request_ends_no_connections_if_its_filter_is_invalid(String query, int status, String error) {
         HttpResponse<String> answer = rig.delete("/api/v1/connections?" + query);
 
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
@@ -99,7 +99,7 @@ class KnownParametersTest {
     }
 
     @Test
-    void a_parameter_on_a_path_that_takes_none_is_refused() {
+    void a_query_parameter_is_refused_if_the_endpoint_takes_no_parameters() {
         assertThat(Rig.json(rig.get("/api/v1/status?verbose=true"))
                         .path("error")
                         .asText())
@@ -126,7 +126,7 @@ class KnownParametersTest {
     }
 
     @Test
-    void an_unquoted_token_is_not_echoed_because_it_could_be_a_key() {
+    void a_json_syntax_error_does_not_echo_an_unquoted_api_key() {
         HttpResponse<String> answer =
                 rig.post("/api/v1/config", "{\"settings\": {\"admin-api\": {\"api-key\": s3cret}}}");
 
@@ -135,7 +135,7 @@ class KnownParametersTest {
     }
 
     @Test
-    void errors_about_a_body_use_json_syntax() {
+    void error_messages_show_suggested_values_in_json_syntax() {
         String target = "{\"ip\": \"10.0.0.1\", \"port\": 80, \"health-check\": {\"type\": \":http\"}}";
 
         assertThat(Rig.json(rig.put("/api/v1/proxies/web/targets", target))
@@ -156,7 +156,7 @@ class KnownParametersTest {
                 "DELETE /api/v1/connections?proxy=web&target=%zz | 400 | the query is not percent-encoded",
                 "DELETE /api/v1/connections?proxy=web&%zz=1      | 400 | the query is not percent-encoded",
             })
-    void brackets_need_no_encoding_and_a_broken_encoding_is_refused(String request, int status, String error)
+    void a_url_may_contain_raw_brackets_but_not_invalid_percent_encoding(String request, int status, String error)
             throws IOException {
         URI url = URI.create(rig.admin.url());
         try (Socket socket = new Socket(url.getHost(), url.getPort())) {

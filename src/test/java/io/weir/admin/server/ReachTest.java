@@ -141,8 +141,8 @@ class ReachTest {
     }
 
     /**
-     * The operations of the Java API. Overloads count once, because they differ only in their defaults. Accessors for
-     * parts of the API do not count.
+     * Lists the operations of the Java API. Overloads count once, because they differ only in their defaults. Methods
+     * that only return another API interface are skipped.
      */
     private static Set<String> operations() {
         return API.stream()

@@ -20,7 +20,7 @@ class RequestRateTest {
     }
 
     @Test
-    void one_second_of_requests_is_allowed_as_a_burst_and_the_bucket_then_refills() {
+    void the_token_bucket_allows_a_one_second_burst_and_then_refills() {
         assertThat(allowed(Duration.ZERO, 9_000)).isEqualTo(5_000);
         assertThat(rate.allows(0)).isFalse();
         assertThat(allowed(Duration.ofMillis(100), 9_000)).isEqualTo(500);

@@ -78,7 +78,7 @@ class TrustedCertificatesTest {
     }
 
     @Test
-    void a_certificate_signed_by_the_ca_file_is_trusted_only_for_its_names() {
+    void a_ca_signed_certificate_is_trusted_only_for_the_names_that_it_lists() {
         issue("node", "IP:127.0.0.1");
         issue("other", "DNS:elsewhere.example");
         services.environment.put("WEIR_KEY", KEY);
@@ -125,7 +125,7 @@ class TrustedCertificatesTest {
     }
 
     @Test
-    void a_change_with_a_read_only_key_exits_with_4() throws IOException {
+    void a_write_command_exits_with_4_if_its_key_is_read_only() throws IOException {
         Path reading = file("reading");
         Files.writeString(reading, "reading-key\n");
         Files.setPosixFilePermissions(reading, PosixFilePermissions.fromString("rw-------"));

@@ -121,7 +121,7 @@ class CliTest {
                 "-c wrong.edn run",
                 "-s -c wrong.edn run"
             })
-    void a_file_given_before_the_command_is_used(String arguments) {
+    void the_configuration_file_option_can_precede_the_command(String arguments) {
         assertThat(run(arguments.split(" "))).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).endsWith("weir: wrong.edn:1: wrong\n");
     }
@@ -195,7 +195,7 @@ class CliTest {
     }
 
     @Test
-    void detach_accepts_an_invalid_file_only_if_it_sets_a_pin_path() {
+    void the_detach_command_accepts_an_invalid_configuration_only_if_the_file_sets_a_pin_path() {
         services.location = Optional.of(NodeLocation.of(Settings.DEFAULT));
         assertThat(run("detach", "-c", "wrong.edn")).isEqualTo(ExitCode.USAGE);
         assertThat(services.detached).isNull();

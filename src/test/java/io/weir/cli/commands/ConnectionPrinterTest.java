@@ -50,7 +50,7 @@ class ConnectionPrinterTest {
     }
 
     @Test
-    void the_heading_is_repeated_only_when_a_column_is_added_and_columns_never_shrink() {
+    void columns_never_shrink_and_the_heading_is_repeated_only_if_a_column_is_added() {
         ConnectionPrinter printer = new ConnectionPrinter(out, false);
         printer.print(page(List.of(row("192.0.2.9:40000"))));
         printer.print(page(List.of(row("192.0.2.10:1"))));
@@ -130,7 +130,7 @@ class ConnectionPrinterTest {
     }
 
     @Test
-    void the_pinned_flow_table_is_read_only_up_to_the_limit() {
+    void reading_the_pinned_flow_table_stops_at_the_row_limit() {
         ConnectionRows.print(this::table, _ -> visited % 2 == 0, 2_500, new ConnectionPrinter(out, false));
 
         assertThat(text.toString().lines()).hasSize(1 + 2_500);

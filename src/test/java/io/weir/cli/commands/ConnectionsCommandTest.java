@@ -42,7 +42,7 @@ class ConnectionsCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void delete_shows_a_preview_and_asks_before_ending_connections() {
+    void the_delete_option_shows_a_preview_and_asks_before_ending_connections() {
         rig.flows.add(30);
         services.answer = Optional.of("y");
 
@@ -57,7 +57,7 @@ class ConnectionsCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void delete_with_yes_ends_connections_without_asking() throws IOException {
+    void the_delete_option_does_not_ask_for_confirmation_if_the_yes_option_is_given() throws IOException {
         rig.flows.add(30);
 
         assertThat(run("connections", "--delete", "--client", "198.51.100.1", "--yes"))
@@ -95,7 +95,8 @@ class ConnectionsCommandTest extends NodeCommandFixture {
                 "--proxy web --limit 2    | 2 | --limit and --delete cannot be combined: all matching connections are ended",
                 "--all --yes --pin-path / | 2 | --pin-path and --delete cannot be combined: only a node ends connections",
             })
-    void delete_with_invalid_options_or_without_a_terminal_ends_nothing(String options, int exitCode, String line) {
+    void the_delete_option_ends_no_connections_if_options_are_invalid_or_there_is_no_terminal(
+            String options, int exitCode, String line) {
         rig.flows.add(30);
 
         assertThat(run(("connections --delete " + options).split(" "))).isEqualTo(exitCode);

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class NodeCommandsTest extends NodeCommandFixture {
 
     @Test
-    void status_falls_back_to_the_pinned_data_path_with_a_note() throws IOException {
+    void the_status_command_reads_the_pinned_bpf_maps_if_no_node_answers() throws IOException {
         services.files.put("node.edn", node(":port " + closedPort()));
         services.environment.put("WEIR_URL", "");
 
@@ -61,7 +61,7 @@ class NodeCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void another_http_server_is_reported_as_not_a_weir_node() throws Exception {
+    void an_unrelated_http_server_is_not_mistaken_for_a_weir_node() throws Exception {
         try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread.ofVirtual().start(() -> {
                 try (var socket = other.accept()) {

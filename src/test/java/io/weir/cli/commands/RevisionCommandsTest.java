@@ -131,7 +131,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
         "undrain 10.0.0.9:80,              1",
         "drain 10.0.0.9:80,                1"
     })
-    void the_if_needed_option_ignores_only_errors_for_changes_already_in_effect(String command, int exitCode) {
+    void the_if_needed_option_ignores_an_error_only_if_the_change_is_already_in_effect(String command, int exitCode) {
         assertThat(run("drain", "10.0.0.1:8080")).isEqualTo(ExitCode.DONE);
 
         assertThat(run(command.split(" "))).isEqualTo(ExitCode.FAILED);
@@ -156,7 +156,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.1", "10.0.0.1:any"})
-    void a_portless_target_can_be_removed_with_or_without_the_any_suffix(String target) {
+    void a_target_without_a_port_can_be_removed_whether_or_not_its_port_is_written_as_any(String target) {
         rig.operations.replace(ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :ports [80 81]} :default-target [\"10.0.0.1\" \"10.0.0.2\"]}]}",
                 ""));

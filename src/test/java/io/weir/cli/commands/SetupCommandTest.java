@@ -69,7 +69,7 @@ class SetupCommandTest {
             192.0.2.80;53;udp;10.0.0.0;;10.0.0.1;y                 | is the network address on eth1
             192.0.2.80;53;udp;10.0.0.1;;sure;y                     | answer y or n
             """)
-    void a_wrong_answer_is_explained_and_asked_for_again(String lines, String why) {
+    void setup_explains_an_invalid_answer_and_prompts_again(String lines, String why) {
         assertThat(answer(lines)).isZero();
         assertThat(out.toString()).contains(why);
         assertThat(services.typed).isEmpty();
@@ -80,7 +80,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void given_options_are_not_asked_for_and_an_empty_answer_takes_the_default() {
+    void setup_prompts_only_for_missing_options_and_an_empty_answer_selects_the_default() {
         assertThat(answer(";10.0.0.1;10.9.9.9;10.0.0.254;y", "--vip", "192.0.2.80", "--udp", "--peer", "10.0.0.252"))
                 .isZero();
         assertThat(services.prompts).hasSize(4).last().asString().endsWith("[10.9.9.9]: ");
@@ -161,7 +161,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void setup_of_a_pair_creates_the_keyring_once_and_prints_the_peers_command() throws Exception {
+    void setup_creates_the_keyring_once_and_prints_the_command_for_the_failover_peer() throws Exception {
         assertThat(setup("--yes", "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
                 .isZero();
         assertThat(services.written)
@@ -184,7 +184,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void a_keyring_copied_by_root_is_made_readable_for_the_service() throws Exception {
+    void setup_makes_an_existing_keyring_readable_for_the_service() throws Exception {
         Path keyring = Files.createDirectories(etc.resolve("weir")).resolve("keyring");
         Files.writeString(keyring, "key");
         Files.setPosixFilePermissions(keyring, PosixFilePermissions.fromString("rw-------"));
@@ -215,7 +215,7 @@ class SetupCommandTest {
     }
 
     @Test
-    void a_gateway_without_a_peer_is_refused() {
+    void the_gateway_option_requires_the_peer_option() {
         assertThat(setup("--yes", "--gateway", "10.0.0.254")).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).contains("--gateway is for a pair", "--peer");
     }

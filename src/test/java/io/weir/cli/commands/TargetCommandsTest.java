@@ -42,7 +42,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void drain_wait_accepts_a_drain_that_is_already_running_or_complete() throws Exception {
+    void the_wait_option_accepts_a_drain_that_is_already_running_or_complete() throws Exception {
         rig.active.set(2);
         assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.DONE);
         assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.FAILED);
@@ -59,7 +59,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void drain_wait_survives_a_restart_of_the_node() throws Exception {
+    void the_drain_command_keeps_waiting_while_the_node_restarts() throws Exception {
         AtomicInteger requests = new AtomicInteger();
         HttpServer node =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", call -> {
@@ -86,7 +86,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void drain_wait_exits_with_1_after_a_timeout_or_an_undrain() throws Exception {
+    void a_waiting_drain_command_exits_with_1_after_a_timeout_or_an_undrain() throws Exception {
         rig.active.set(3);
         assertThat(run("drain", FIRST.toString(), "--wait", "--timeout", "1", "--proxy", "web"))
                 .isEqualTo(ExitCode.FAILED);
@@ -120,7 +120,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void drain_without_wait_returns_while_the_drain_continues() throws IOException {
+    void the_drain_command_returns_at_once_without_the_wait_option() throws IOException {
         rig.active.set(1);
         JsonNode drains = json("drain", FIRST.toString(), "--timeout", "90", "--json");
 

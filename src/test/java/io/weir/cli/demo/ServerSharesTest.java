@@ -21,7 +21,8 @@ class ServerSharesTest {
         "500, 500, 0, false",
         "0, 0, 0, false"
     })
-    void only_counts_close_to_the_weights_pass(int first, int second, int third, boolean follows) {
+    void the_check_passes_only_if_the_counts_are_close_to_the_weights(
+            int first, int second, int third, boolean follows) {
         List<String> lines = List.of("web-1 " + first, "web-2 " + second, "web-3 " + third);
         assertThat(ServerShares.parse(lines, WEIGHTS).followsWeights()).isEqualTo(follows);
     }

@@ -66,7 +66,7 @@ class RoomCheckTest {
     @Tag("slow")
     @ParameterizedTest
     @CsvSource({"6000, " + PAIR + ", slots are taken", "16383, {:ip \"10.0.0.1\" :port #}, no room for target"})
-    void an_oversized_configuration_gives_the_same_error_in_the_check_command_as_at_startup(
+    void the_check_command_and_startup_give_the_same_error_for_an_oversized_configuration(
             int routes, String targets, String why) throws IOException {
         Path file = file(routes, targets);
         String message = catchThrowableOfType(CommandFailure.class, () -> program.check(file))

@@ -152,7 +152,7 @@ class TypedFilesTest {
     }
 
     @Test
-    void a_file_without_a_key_is_refused_and_never_quoted() throws IOException {
+    void a_file_without_a_key_is_refused_and_its_content_is_not_printed() throws IOException {
         save("bad.key", "s3cret and more", StandardCharsets.UTF_8.name(), "");
         save("bad-ring", "s3cret", StandardCharsets.UTF_8.name(), "");
 

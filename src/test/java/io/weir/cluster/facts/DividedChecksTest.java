@@ -138,7 +138,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_healthy_target_is_gossiped_once_if_nodes_divide_the_health_checks() {
+    void a_passed_check_is_gossiped_once_if_nodes_divide_the_health_checks() {
         FactExchange exchange = exchange(SHARING);
         exchange.checks(CHECKS, at(0));
         exchange.decided(List.of(new Decision.Checked(TARGET, true, "")), at(1));

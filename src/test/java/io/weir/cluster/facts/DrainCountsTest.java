@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class DrainCountsTest extends FactExchangeFixture {
 
     @Test
-    void a_peer_that_does_not_share_drains_is_not_waited_for() {
+    void a_drain_does_not_wait_for_a_peer_that_has_drain_sharing_disabled() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         assertThat(news.participants).containsExactly(PEER);
 
@@ -125,7 +125,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_local_drain_restored_after_a_restart_is_ended_by_any_undrain_from_a_peer() {
+    void any_undrain_from_a_peer_ends_a_drain_that_was_restored_after_a_restart() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));

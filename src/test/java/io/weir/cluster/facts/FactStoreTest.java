@@ -30,7 +30,7 @@ class FactStoreTest {
     }
 
     @Test
-    void stores_with_the_same_facts_have_the_same_digest_in_any_insertion_order() {
+    void the_digest_of_a_store_does_not_depend_on_the_insertion_order() {
         FactStore other = new FactStore(INTERVAL);
         for (int i = 1; i <= 200; i++) {
             store.put(key(i), DOWN, 0, 0);
@@ -95,7 +95,7 @@ class FactStoreTest {
     }
 
     @Test
-    void configuring_a_target_returns_the_state_already_received_for_it() {
+    void the_store_returns_previously_received_state_when_a_target_is_configured() {
         store.put(KEY, DOWN, 0, 0);
 
         assertThat(store.configured(Set.of(KEY.target()), 1)).containsExactly(Map.entry(KEY, DOWN));

@@ -79,7 +79,7 @@ class EncryptedFrameTest {
     }
 
     @Test
-    void a_frame_cut_at_any_byte_is_refused_as_truncated() throws IOException {
+    void a_frame_is_refused_as_truncated_if_it_is_cut_at_any_byte() throws IOException {
         byte[] frame = sealed(1, 5).getFirst();
         for (int length = 1; length < frame.length; length++) {
             refuses(reader(Arrays.copyOf(frame, length)), LinkRefusal.TRUNCATED);
@@ -95,7 +95,7 @@ class EncryptedFrameTest {
     }
 
     @Test
-    void a_negative_length_or_one_shorter_than_the_tag_is_malformed() {
+    void a_frame_is_malformed_if_its_length_is_negative_or_shorter_than_the_auth_tag() {
         refuses(reader(new byte[] {0, 0, 0, 16}), LinkRefusal.MALFORMED);
         refuses(reader(new byte[] {-1, -1, -1, -1}), LinkRefusal.MALFORMED);
     }

@@ -136,7 +136,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void a_recorded_caller_of_version_1_gets_the_recorded_answer_byte_for_byte() throws IOException {
+    void replaying_a_version_1_handshake_produces_exactly_the_recorded_answer() throws IOException {
         ByteArrayOutputStream answer = new ByteArrayOutputStream();
         Session session = new Handshake(identity("called", 4), Pair.ONE, false, repeating(0x22), () -> {
                     throw new AssertionError("version 1 has no ephemeral keys");

@@ -44,7 +44,7 @@ class HandshakeTest {
     }
 
     @Test
-    void the_session_uses_the_callers_first_key_that_both_nodes_have() throws IOException {
+    void the_key_order_of_the_client_decides_which_common_key_is_used() throws IOException {
         assertThat(Pair.of(Pair.keys(1, 2), Pair.keys(2, 1)).caller.key())
                 .isEqualTo(Pair.ONE.keys().getFirst().id());
     }
@@ -121,7 +121,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_called_node_cannot_downgrade_a_caller_to_unencrypted_frames() {
+    void a_server_cannot_downgrade_a_client_to_unencrypted_frames() {
         byte[] reply = new Reply(Hello.FIRST, Reply.Verdict.TAKEN, 0, new byte[32]).bytes();
         refused(
                 LinkRefusal.NO_KEY,
@@ -149,7 +149,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_frame_reflected_to_its_sender_is_refused() throws IOException {
+    void a_node_refuses_its_own_frame_if_it_is_reflected_back() throws IOException {
         Pair pair = Pair.of(Pair.ONE, Pair.ONE);
         pair.caller.writer().write(EncryptedFrame.data(new byte[10]));
         byte[] sent = pair.toCalled.all();
@@ -159,7 +159,7 @@ class HandshakeTest {
     }
 
     @Test
-    void fields_that_a_later_version_adds_to_an_identity_are_ignored() throws IOException {
+    void unknown_trailing_fields_in_a_node_identity_are_ignored() throws IOException {
         assertThat(Identity.of(join(Pair.CALLER.bytes(), new byte[] {1, 2, 3}))).isEqualTo(Pair.CALLER);
     }
 
@@ -178,7 +178,7 @@ class HandshakeTest {
     }
 
     @Test
-    void wrong_magic_version_kind_or_key_count_are_refused_with_the_matching_reason() throws IOException {
+    void each_invalid_field_of_a_hello_is_refused_with_the_matching_reason() throws IOException {
         assertThat(refusal(Pair.ONE, new RecentNonces(), "GET / HTTP/1.1\r\n\r\n".getBytes()))
                 .isEqualTo(LinkRefusal.MALFORMED);
         assertThat(changed(bytes -> set(bytes, 4, 2))).isEqualTo(LinkRefusal.UNKNOWN_VERSION);

@@ -148,7 +148,7 @@ class KeyExchangeTest {
     }
 
     @Test
-    void a_caller_of_a_later_version_is_answered_with_this_nodes_newest_version() throws IOException {
+    void a_node_answers_a_newer_client_with_the_highest_protocol_version_that_it_supports() throws IOException {
         byte[] nonce = Hello.of(LinkKind.CONTROL, Pair.ONE, random).nonce();
         nonce[nonce.length - 1] = Hello.NEWEST + 1;
         Hello later = new Hello(

@@ -40,7 +40,7 @@ class KeyringTest {
 
     @ParameterizedTest
     @CsvSource({"-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_8=", "-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_8"})
-    void a_key_in_url_safe_base64_is_the_same_key(String key) {
+    void a_key_may_be_written_in_url_safe_base64(String key) {
         assertThat(Keyring.parse("", key).names())
                 .isEqualTo(Keyring.parse("", "fbffbf".repeat(10) + "fbff").names());
     }

@@ -53,7 +53,7 @@ class LinkSecurityTest {
     }
 
     @Test
-    void peers_of_version_1_are_listed_and_disconnected_once_forward_secrecy_is_required() throws Exception {
+    void version_1_peers_are_listed_and_requiring_forward_secrecy_disconnects_them() throws Exception {
         Links to = node("listener");
         try (Socket old = new Socket("127.0.0.1", to.port())) {
             FirstVersion caller = firstVersion(old);

@@ -10,8 +10,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests which configuration revisions are reported as lost when the histories of two nodes have diverged. In these
- * tests, revision N of the history that prevails is created at time N.
+ * Tests which configuration revisions are reported as lost when the histories of two nodes have diverged. In the
+ * winning history, revision N is always created at time N.
  */
 class HistoryTest {
 
@@ -37,7 +37,7 @@ class HistoryTest {
     }
 
     @Test
-    void revisions_before_a_damaged_file_are_not_lost_and_keep_their_numbers() {
+    void a_damaged_revision_file_does_not_lose_or_renumber_earlier_revisions() {
         List<Header> chain = chain(6);
         History history = of(chain).without(chain.get(1)).without(chain.get(3));
 
@@ -98,7 +98,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_change_based_on_a_pruned_revision_counts_as_lost() {
+    void a_revision_counts_as_lost_if_it_branches_from_a_pruned_revision() {
         List<Header> chain = chain(210);
         Header other = revision(Optional.of(chain.getFirst()), 100, "other");
 

@@ -42,7 +42,7 @@ final class EdnReaderTest {
     }
 
     @Test
-    void a_control_character_after_a_missing_quote_is_shown_as_its_code() {
+    void the_error_for_a_missing_quote_escapes_control_characters() {
         assertThatThrownBy(() -> EdnReader.read("{:name \"web :address \"\177th0\"}", 100))
                 .hasMessage("a quote is missing before \\u007fth0");
     }

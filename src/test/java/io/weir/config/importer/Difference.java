@@ -24,7 +24,10 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
         return ports.isEmpty() || ports.stream().anyMatch(range -> range.contains(port));
     }
 
-    /** Returns the behavior changes that an import has reported, if they affect which clients or servers are served. */
+    /**
+     * Returns the behavior changes that the import reported. Only changes to the set of clients or servers are
+     * included.
+     */
     public static List<Difference> allOf(Import imported) {
         return imported.draft.remarks.effects().stream()
                 .map(effect -> of(effect.getValue(), effect.getKey(), imported.draft.services))

@@ -35,7 +35,7 @@ class RuleListTest {
     private record Pair(Condition condition, Predicate<Connection> plain) {}
 
     @Test
-    void the_work_for_a_connection_does_not_grow_with_the_number_of_rules() {
+    void the_cost_of_a_rule_lookup_does_not_grow_with_the_number_of_rules() {
         AtomicInteger tests = new AtomicInteger();
         Cidr office = Cidr.parse("10.0.0.0/8");
         Condition fromOffice = Condition.of(_ -> tests.incrementAndGet() > 0, Set.of(office));

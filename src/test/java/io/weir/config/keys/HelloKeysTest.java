@@ -44,7 +44,7 @@ class HelloKeysTest {
         ":hello-timeout-ms 100 :when-no-name :default, 100, false",
         ":hello-timeout-ms 3000 :when-no-name :reject, 3000, true"
     })
-    void the_data_path_gets_the_effective_values(String keys, int timeoutMs, boolean rejects) {
+    void the_data_path_gets_the_effective_tls_hello_settings(String keys, int timeoutMs, boolean rejects) {
         ServiceOptions options = ServiceOptions.of(proxy(ROUTES + keys), Protocol.TCP, Settings.DEFAULT);
         assertThat(options.helloTimeout()).hasMillis(timeoutMs);
         assertThat(options.has(ServiceOptions.Flag.REJECT_UNNAMED)).isEqualTo(rejects);

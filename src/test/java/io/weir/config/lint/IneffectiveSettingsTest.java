@@ -60,7 +60,7 @@ final class IneffectiveSettingsTest {
     }
 
     @Test
-    void target_checks_cause_one_warning_per_group_if_health_checks_are_disabled() {
+    void per_target_checks_cause_one_warning_per_group_if_health_checks_are_disabled() {
         String why =
                 "this check is never made: write :health-check-enabled true under :settings, or give the proxy a :health-check";
 

@@ -286,7 +286,7 @@ class SetupTest {
 
     @ParameterizedTest
     @EnumSource(Protocol.class)
-    void the_keys_of_the_settings_are_aligned(Protocol protocol) {
+    void the_keys_in_the_generated_settings_section_are_indented_equally(Protocol protocol) {
         Setup setup = Setup.of(single(protocol, List.of("80"), "192.0.2.80", "10.0.0.1:80"), new FirstHost());
         List<String> settings = setup.configuration()
                 .lines()
@@ -345,7 +345,7 @@ class SetupTest {
     }
 
     @Test
-    void unicast_needs_a_peer_with_the_same_address_family_as_a_VIP() {
+    void unicast_vrrp_needs_a_peer_with_the_same_address_family_as_a_VIP() {
         assertThatThrownBy(() -> Setup.of(unicast("192.0.2.10", null), new FirstHost()))
                 .hasMessageContaining("--unicast is for a pair");
         assertThatThrownBy(() -> Setup.of(unicast("2001:db8::10", "10.0.0.252"), new FirstHost()))
@@ -441,7 +441,7 @@ class SetupTest {
     }
 
     @Test
-    void each_VIP_is_on_the_interface_of_its_network() throws IOException {
+    void each_VIP_is_assigned_to_the_interface_in_its_subnet() throws IOException {
         Setup setup = Setup.of(
                 request("192.0.2.80 10.0.0.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FirstHost());
         assertThat(read(Setup.of(request("192.0.2.80 10.0.0.80", "80", "10.0.0.1:80", null, null), new FirstHost()))

@@ -1,6 +1,8 @@
 package io.weir.dataplane.abi;
 
-/** Layouts of the BPF structs that hold a connection while its TLS ClientHello is awaited. Only tests read them. */
+/**
+ * Layouts of the BPF structs that track a connection until its TLS ClientHello arrives. Only tests use these layouts.
+ */
 public final class HelloLayouts {
 
     public static final Layout HELLO = Layout.of("hello");

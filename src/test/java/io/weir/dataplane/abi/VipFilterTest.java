@@ -13,7 +13,7 @@ class VipFilterTest {
     private static final IpAddress V6 = IpAddress.parse("2001:db8:a::1");
 
     @Test
-    void filter_excludes_other_addresses_but_not_those_of_listeners() {
+    void the_vip_filter_passes_listener_addresses_and_excludes_other_addresses() {
         VipFilter filter = VipFilter.of(List.of(Optional.of(V4), Optional.of(V6)));
         assertThat(filter.excludes(V4)).isFalse();
         assertThat(filter.excludes(V6)).isFalse();

@@ -52,7 +52,7 @@ class HostLinksTest {
     }
 
     @Test
-    void untag_flag_covers_bond_members_and_ignores_vlans_from_other_namespaces() {
+    void the_untag_flag_is_set_on_bond_members_and_is_not_set_for_vlans_from_other_namespaces() {
         NetworkLink onBond = link(10, "bond0.7", "vlan", 11, BOND.index(), 0);
         NetworkLink elsewhere = link(10, "eth9.7", "vlan", 15, 0, 0);
         assertThat(untagging(onBond)).containsExactlyInAnyOrder(MEMBER, OTHER_MEMBER, BOND);

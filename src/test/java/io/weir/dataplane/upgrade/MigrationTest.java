@@ -75,7 +75,7 @@ class MigrationTest {
     }
 
     @Test
-    void copied_fields_of_the_second_release_have_unchanged_offsets() {
+    void migrated_flow_fields_have_the_same_offsets_as_in_the_second_release() {
         assertThat(releasedRecord("scales").fields())
                 .filteredOn(field -> !Set.of("hop", "asked").contains(field.name()))
                 .isSubsetOf(FlowAbi.Flow.LAYOUT.fields());

@@ -140,7 +140,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void enabling_health_checks_holds_back_only_new_targets() {
+    void only_new_targets_wait_for_a_first_check_when_health_checks_are_enabled() {
         rig.apply("web: eth0 80 reject" + TWO);
         rig.apply(CHECKED, "web: eth0 80 reject" + THREE);
         assertThat(weights()).containsExactly(50, 50, 0);
@@ -180,7 +180,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_passed_local_check_overrides_a_failure_reported_by_a_peer_without_slow_start() {
+    void a_passed_local_check_restores_the_full_weight_despite_a_failure_report_from_a_peer() {
         healthy("web: eth0 80" + TWO);
 
         reported(1, false, 1);
@@ -210,7 +210,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void failure_reports_from_peers_alone_never_make_a_proxy_reject_all_connections() {
+    void a_proxy_does_not_reject_all_connections_if_only_peers_report_the_failures() {
         healthy("web: eth0 80 reject" + TWO);
 
         reported(1, false, 1);
@@ -260,7 +260,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void drains_restored_after_a_restart_are_not_sent_to_peers_as_new_drains() {
+    void a_restarted_node_does_not_send_its_restored_drains_to_peers_as_new_drains() {
         Drain drain = Drain.start(new Drain.Event.Start(Duration.ofSeconds(30), 0), rig.now);
         Conditions stored = Conditions.NONE.withDrains(Map.of(target(1), drain)).withForced(Map.of(target(2), false));
 

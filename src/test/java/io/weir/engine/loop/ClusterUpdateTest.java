@@ -168,7 +168,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void disabling_state_sharing_discards_only_the_peer_updates_queued_before_it() {
+    void disabling_state_sharing_discards_earlier_peer_updates_but_not_later_ones() {
         rig.engine.tell(drain(at(1, PEER), Optional.empty()));
         rig.engine.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         rig.tell(new ClusterUpdate(
@@ -213,7 +213,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_circuit_breaker_opened_by_a_peer_stays_open_until_that_peer_closes_it() {
+    void a_peer_can_open_and_close_the_circuit_breaker_on_this_node() {
         rig.tell(circuit(new SharedFact.Circuit(1, true, true, "opened by the operator", at(1, PEER))));
         assertThat(circuit().state()).isEqualTo(CircuitStatus.State.OPEN);
         assertThat(circuit().isHeld()).isTrue();
@@ -226,7 +226,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_circuit_tripped_on_a_peer_is_ignored_if_the_local_breaker_is_disabled() {
+    void a_node_with_its_circuit_breaker_disabled_ignores_a_trip_on_a_peer() {
         rig.tell(circuit(new SharedFact.Circuit(1, true, false, "5 errors", at(1, PEER))));
 
         assertThat(circuit().state()).isEqualTo(CircuitStatus.State.CLOSED);
@@ -258,7 +258,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_drain_resent_by_a_peer_applies_to_a_target_that_was_removed_and_added_again() {
+    void a_peer_can_resend_its_drain_after_the_target_was_removed_and_added_again() {
         rig.tell(drain(at(1, PEER), Optional.empty()));
         rig.apply("web: eth0 80 -> 10.0.0.2:8080*100");
         rig.apply("web: eth0 80 -> 10.0.0.1:8080*50 10.0.0.2:8080*50");

@@ -130,7 +130,10 @@ class ConvergenceTest {
         private final Random failures = new Random(1);
         private int nextIndex = 2;
         private final Map<String, Integer> indices = new HashMap<>();
-        /** For each listener and route, every target that has been valid since the data path was last in sync. */
+        /**
+         * The allowed targets of each listener and route. An old target stays allowed until the data path is in sync
+         * again.
+         */
         private final Map<Object, Set<Endpoint>> allowed = new HashMap<>();
 
         History(boolean failing) {

@@ -80,7 +80,7 @@ class EngineTest {
     }
 
     @Test
-    void queued_commands_share_one_iteration_and_only_invalid_ones_are_refused() {
+    void an_invalid_command_does_not_affect_the_other_commands_in_its_batch() {
         rig.links("eth0=2");
         rig.apply();
         CompletableFuture<Snapshot> first = rig.engine.submit(new AddProxy(ProxyText.proxy(WEB)));

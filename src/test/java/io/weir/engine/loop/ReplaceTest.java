@@ -203,7 +203,7 @@ class ReplaceTest {
     }
 
     @Test
-    void rolling_back_a_failed_reload_keeps_the_other_commands_of_its_batch() {
+    void the_rollback_of_a_failed_reload_keeps_the_other_commands_in_the_same_batch() {
         rig.dataplane.refuses = write -> write instanceof Write.Attach;
         CompletableFuture<Snapshot> first =
                 rig.engine.submit(new AddProxy(ProxyText.proxy("a: eth0 82 -> 10.0.0.5:1")));

@@ -12,15 +12,15 @@ import java.lang.foreign.MemorySegment;
 /**
  * The input of BPF_PROG_TEST_RUN.
  *
- * @param packet empty for programs that take none
- * @param context a struct of the program's type (xdp_md, __sk_buff, or that of a syscall program); empty for none
- * @param room buffer for the resulting packet, in bytes
- * @param repeat number of runs, at least 1; 0 for programs that cannot repeat
- * @param flags BPF_F_TEST_*
+ * @param packet the input packet; empty if the program takes no packet
+ * @param context the context struct, such as xdp_md or __sk_buff; empty if the program needs no context
+ * @param room the size in bytes of the buffer for the output packet
+ * @param repeat the number of runs; 0 if the program type does not support repetition
+ * @param flags a combination of BPF_F_TEST_* flags
  */
 public record TestRun(byte[] packet, byte[] context, int room, int repeat, int flags) {
 
-    /** The flag that transmits the packet {@code repeat} times. XDP only. */
+    /** BPF_F_TEST_XDP_LIVE_FRAMES, which makes the kernel really transmit the packet {@code repeat} times. */
     public static final int LIVE_FRAMES = 2;
 
     // The size and field offsets of struct bpf_test_run_opts.

@@ -55,7 +55,7 @@ class SafePathTest {
     }
 
     @Test
-    void an_untrusted_users_symlink_or_directory_is_refused_with_its_path_and_owner() throws IOException {
+    void a_symlink_or_directory_of_an_untrusted_user_is_refused_with_its_path_and_owner() throws IOException {
         Path directory = Files.createDirectory(root.resolve("directory"));
         Path link = Files.createSymbolicLink(root.resolve("link"), root.resolve("elsewhere"));
         for (Path theirs : List.of(directory, link)) {

@@ -200,7 +200,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void an_address_that_returns_in_dns_keeps_its_health_and_drain_state() throws Exception {
+    void an_address_keeps_its_health_and_drain_state_if_it_reappears_in_dns() throws Exception {
         String drained = "127.0.0.3";
         records.put("web.test", List.of(LIVE, DEAD, drained));
         start(config(true, "{:host \"web.test\" :port " + server.getLocalPort() + "}"));
@@ -256,7 +256,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void an_unresolved_target_fails_the_start_unless_its_address_is_cached() throws Exception {
+    void startup_fails_if_a_target_name_does_not_resolve_and_has_no_cached_address() throws Exception {
         String target = "{:host \"web.test\" :port 80}";
         assertThatThrownBy(() -> start(config(false, target)))
                 .isInstanceOf(RefusedException.class)
@@ -269,7 +269,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void an_unresolved_target_added_later_has_no_weight_until_it_resolves() throws Exception {
+    void a_newly_added_target_has_no_weight_until_its_host_name_resolves() throws Exception {
         start(config(false, target(LIVE, 100, "")));
         loadBalancer.apply(config(
                 false, "{:host \"late.test\" :port 80 :weight 60 :dns-refresh-seconds 1}" + target(LIVE, 40, "")));

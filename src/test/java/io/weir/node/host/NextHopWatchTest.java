@@ -69,7 +69,7 @@ class NextHopWatchTest {
     }
 
     @Test
-    void neighbour_entries_of_other_owners_are_not_changed() throws Exception {
+    void neighbour_entries_of_other_programs_are_not_changed() throws Exception {
         namespaces.in("lb", "ip neighbour add 10.9.0.2 lladdr 02:00:00:00:00:01 dev front nud permanent");
         namespaces.in("lb", "ip neighbour add 10.9.0.3 dev front managed");
         namespaces.in("lb", "ip neighbour add 10.9.0.4 lladdr 02:00:00:00:00:04 dev front nud reachable extern_learn");
@@ -86,7 +86,7 @@ class NextHopWatchTest {
     }
 
     @Test
-    void a_former_next_hop_is_released_and_a_deleted_entry_is_restored() throws Exception {
+    void unneeded_neighbour_entries_are_released_and_deleted_ones_are_restored() throws Exception {
         try (NextHopWatch watch = watch()) {
             watch.changed(Set.of(TARGET, TARGET_V6));
             await("10.9.0.2", line -> line.contains("managed"));

@@ -37,7 +37,7 @@ class PinLockTest {
     }
 
     @Test
-    void a_world_writable_pin_path_is_restricted_and_then_used() throws IOException {
+    void acquiring_the_lock_tightens_the_permissions_of_a_world_writable_pin_path() throws IOException {
         Files.createDirectory(PINS);
         Files.setPosixFilePermissions(PINS, PosixFilePermissions.fromString("rwxrwxrwx"));
         PinLock.acquire(PINS).close();

@@ -123,7 +123,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_reply_interface_without_the_data_path_is_reported() {
+    void a_reply_interface_is_reported_if_the_data_path_is_not_attached_to_it() {
         assertThat(Node.of(FULL, "", FAR).obstacles(false))
                 .singleElement()
                 .asString()

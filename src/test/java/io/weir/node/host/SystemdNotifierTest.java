@@ -34,7 +34,7 @@ class SystemdNotifierTest {
     }
 
     @Test
-    void watchdog_messages_continue_after_the_status_throws() {
+    void watchdog_messages_continue_after_the_status_supplier_throws() {
         List<String> sent = new CopyOnWriteArrayList<>();
         Iterator<String> statuses = List.of("1 proxy", "", "2 proxies").iterator();
         AtomicReference<String> last = new AtomicReference<>("");

@@ -153,7 +153,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void a_new_listing_includes_connections_opened_since_an_earlier_listing() {
+    void a_new_listing_includes_connections_that_opened_after_an_earlier_listing() {
         track(IntStream.of(1, 2, 3, 5));
         after(1, 1);
         track(IntStream.of(4));
@@ -162,7 +162,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void two_clients_paging_with_the_same_cursor_need_only_one_table_scan_each() {
+    void two_clients_need_only_one_table_scan_each_if_they_use_the_same_cursors() {
         track(IntStream.rangeClosed(1, 50));
         for (int port = 0; port < 50; port++) {
             assertThat(ports(after(port, 1))).containsExactly(port + 1).isEqualTo(ports(after(port, 1)));

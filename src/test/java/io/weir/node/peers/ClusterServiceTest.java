@@ -36,7 +36,8 @@ class ClusterServiceTest {
                 ClusterService other = node(2)) {
             one.membership().start();
             other.membership().start();
-            // Of two nodes with one name, the younger is excluded. For start times this close, random ids decide.
+            // If two nodes have the same name, the cluster normally excludes the younger node. These two start almost
+            // together, so their random ids decide which node is excluded.
             Await.until(
                     "one node is excluded", () -> excluded(one, other).findAny().isPresent());
             assertThat(excluded(one, other).map(ClusterService::behind))

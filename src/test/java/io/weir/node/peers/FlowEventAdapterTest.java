@@ -86,7 +86,7 @@ class FlowEventAdapterTest {
 
     /** Peers need the flow's age to tell which of two connections with the same 5-tuple is newer. */
     @Test
-    void a_flow_taken_over_from_a_peer_is_replicated_with_its_original_age() {
+    void a_flow_is_replicated_with_its_original_age_after_a_failover() {
         Connection connection = to(Optional.of(Endpoint.of("fe80::2", 8080)));
         adapter.seen(
                 new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty(), true, Duration.ofMinutes(7)), at(1));

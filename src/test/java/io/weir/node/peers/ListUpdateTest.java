@@ -57,7 +57,7 @@ class ListUpdateTest {
     }
 
     @Test
-    void an_invalid_line_is_refused() throws IOException {
+    void an_access_list_with_an_invalid_line_is_refused() throws IOException {
         Path file = Files.writeString(directory.resolve("list"), "<html>\n");
 
         assertThatThrownBy(() -> reload(file, "lb-2", BEFORE_THE_FILE)).hasMessageContaining("line 1 is no prefix");

@@ -24,7 +24,7 @@ class PeerReadinessTest {
     }
 
     @Test
-    void a_peer_that_still_stores_the_connections_of_a_departed_node_is_detected() {
+    void a_node_detects_that_a_peer_still_stores_the_connections_of_a_departed_node() {
         ReplicationStatus.Peer inSync = new ReplicationStatus.Peer(true, true, true, 0, 0, 0, 0, 0, 0, 0, 0, 0);
         ReplicationStatus flows = new ReplicationStatus(
                 Map.of(TWO, inSync, THREE, inSync), true, 0, 0, 9, 0, Duration.ZERO, Duration.ZERO, 0, 0);

@@ -123,7 +123,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void the_first_reload_of_a_list_after_an_upgrade_can_be_rolled_back() throws IOException {
+    void an_access_list_reload_can_be_rolled_back_right_after_an_upgrade() throws IOException {
         // Use a unique pin path, because the name of the node's access list cache is derived from it.
         Files.writeString(file, "{:proxies [] :settings {:revisions true :pin-path \"/sys/fs/bpf/upgraded-lists\"}}");
         store(allowing, 0);
@@ -184,7 +184,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void startup_fails_without_the_revision_directory_even_if_the_running_file_is_damaged() throws IOException {
+    void a_missing_revision_directory_prevents_startup_even_if_the_revision_marker_is_damaged() throws IOException {
         Revision running = runWithList();
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);

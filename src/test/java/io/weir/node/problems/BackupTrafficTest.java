@@ -40,7 +40,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void new_connections_are_reported_until_the_node_is_master() {
+    void new_connections_on_a_vrrp_backup_are_reported_until_the_node_becomes_master() {
         at(10);
         counts.connect(1, TARGET, 1, 0);
         assertThat(at(11)).containsExactly(ROUTED);

@@ -52,7 +52,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_single_node_that_loses_a_VIP_is_unready_until_it_is_back() {
+    void a_standalone_node_is_unready_from_the_loss_of_a_VIP_until_the_VIP_returns() {
         assertThat(poll(SINGLE, Map.of(), host(VIP, ROUTED))).isEmpty();
         assertThat(poll(SINGLE, Map.of(), host())).containsExactly(VIP + " unready", ROUTED + " unready");
         assertThat(vips.find(SINGLE, Map.of(), host(ROUTED)))
@@ -64,7 +64,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_never_assigned_on_link_VIP_is_reported_without_affecting_readiness() {
+    void a_missing_VIP_is_reported_but_does_not_affect_readiness_if_it_was_never_assigned() {
         assertThat(poll(SINGLE, Map.of(), host())).containsExactly(VIP);
         assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP);
     }
@@ -94,7 +94,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_VIP_lost_during_a_process_restart_is_detected_if_the_vrrp_role_is_unchanged() {
+    void a_restarted_process_detects_the_loss_of_a_VIP_if_the_vrrp_role_is_unchanged() {
         poll(PAIRED, Map.of("clients", MASTER), host(VIP, ROUTED));
         start(true);
         assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
@@ -122,7 +122,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_node_without_a_vrrp_role_reports_a_VIP_that_no_host_answers_for() {
+    void a_node_without_a_vrrp_role_reports_a_VIP_as_missing_if_no_host_answers_for_it() {
         unanswered = Set.of(IpAddress.parse(VIP));
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .containsExactly(VIP);

@@ -230,7 +230,7 @@ class StateStoreTest {
         "boot-1, /etc/weir/other.edn, false, false",
         "boot-1, '', false, false"
     })
-    void stored_drains_are_discarded_only_after_a_detach_and_a_start_with_another_file(
+    void stored_drains_are_discarded_only_if_a_detached_node_starts_with_another_config_file(
             String boot, String file, boolean isAdopted, boolean isKept) {
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 
@@ -311,7 +311,7 @@ class StateStoreTest {
     }
 
     @Test
-    void target_state_is_inferred_from_the_bpf_maps_after_an_upgrade_without_state_files() throws IOException {
+    void target_state_is_inferred_from_the_bpf_maps_if_the_previous_version_left_no_state_files() throws IOException {
         try (ServerSocket alive = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             int port = alive.getLocalPort();
             Node earlier = new Node(RESTART, ten(CHECKED, port));
