@@ -119,9 +119,7 @@ public final class Rig implements AutoCloseable {
     public volatile Optional<String> firstChecks = Optional.empty();
     public final Engine engine = new Engine(dataplane, index -> active.get(), TargetCounters.NONE).start();
 
-    /**
-     * Maps a target to the peers that run its health checks. It contains only targets that this node does not check.
-     */
+    /** Maps a target to the peers that check its health. Targets that this node checks itself are absent. */
     public final Map<ProxyTarget, Set<NodeId>> elsewhere = new ConcurrentHashMap<>();
 
     public final EngineOperations operations = new EngineOperations(engine, new Canned(lookups, elsewhere), () -> {});

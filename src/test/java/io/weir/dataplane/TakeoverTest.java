@@ -350,10 +350,7 @@ class TakeoverTest {
         return lab.settings().withMaxConnections(round % 2 == 0 ? 50_000 : 1000);
     }
 
-    /**
-     * Starts a migration and simulates a crash. Each call crashes one step later. Returns false if the migration
-     * completed.
-     */
+    /** Runs a migration and simulates a crash, one step later on each call. Returns false if no step was left. */
     private boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
         int wanted = earlier.size();
         List<Step> steps = new ArrayList<>();

@@ -130,10 +130,7 @@ class ConvergenceTest {
         private final Random failures = new Random(1);
         private int nextIndex = 2;
         private final Map<String, Integer> indices = new HashMap<>();
-        /**
-         * The allowed targets of each listener and route. An old target stays allowed until the data path is in sync
-         * again.
-         */
+        /** The allowed targets of each listener and route. Old targets stay allowed until the data path is in sync. */
         private final Map<Object, Set<Endpoint>> allowed = new HashMap<>();
 
         History(boolean failing) {
