@@ -9,6 +9,7 @@ public final class CommandFailure extends RuntimeException {
 
     private final int exitCode;
     private final transient List<String> problems;
+    private final transient List<String> ranked;
 
     public CommandFailure(int exitCode, String problem) {
         this(exitCode, List.of(problem));
@@ -18,12 +19,19 @@ public final class CommandFailure extends RuntimeException {
         super(problem, cause);
         this.exitCode = exitCode;
         this.problems = List.of(problem);
+        this.ranked = problems;
     }
 
     public CommandFailure(int exitCode, List<String> problems) {
+        this(exitCode, problems, problems);
+    }
+
+    /** @param ranked the same problems, with the most useful one first */
+    CommandFailure(int exitCode, List<String> problems, List<String> ranked) {
         super(String.join("; ", problems));
         this.exitCode = exitCode;
         this.problems = List.copyOf(problems);
+        this.ranked = List.copyOf(ranked);
     }
 
     public static CommandFailure usage(String problem) {
@@ -42,5 +50,10 @@ public final class CommandFailure extends RuntimeException {
 
     public List<String> problems() {
         return problems;
+    }
+
+    /** Returns the problem to show when there is room for only one. */
+    public String mainProblem() {
+        return ranked.getFirst();
     }
 }

@@ -1,6 +1,7 @@
 package io.weir.cli;
 
 import io.weir.config.ConfigException;
+import io.weir.config.ErrorRanking;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
 import io.weir.linux.Errno;
@@ -17,7 +18,7 @@ public final class Failures {
         try {
             return work.get();
         } catch (ConfigException e) {
-            throw new CommandFailure(ExitCode.USAGE, e.lines());
+            throw new CommandFailure(ExitCode.USAGE, e.lines(), ErrorRanking.of(e));
         }
     }
 

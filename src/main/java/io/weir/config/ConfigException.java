@@ -9,25 +9,35 @@ public final class ConfigException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    private final transient List<ConfigError> errors;
+    private final transient List<ConfigFinding> findings;
     private final String fileName;
 
     public ConfigException(String fileName, List<ConfigError> errors) {
-        super(errors.stream().map(error -> error.render(fileName)).collect(Collectors.joining("\n")));
-        this.fileName = fileName;
-        this.errors = List.copyOf(errors);
+        this(
+                errors.stream()
+                        .map(error -> new ConfigFinding(error.path(), error.line(), error.message()))
+                        .toList(),
+                fileName);
     }
 
-    static ConfigException of(String fileName, List<ConfigFinding> errors) {
-        return new ConfigException(
-                fileName,
-                errors.stream()
-                        .map(error -> new ConfigError(error.path(), error.line(), error.message()))
-                        .toList());
+    private ConfigException(List<ConfigFinding> findings, String fileName) {
+        super(findings.stream().map(finding -> finding.render(fileName)).collect(Collectors.joining("\n")));
+        this.fileName = fileName;
+        this.findings = List.copyOf(findings);
+    }
+
+    static ConfigException of(String fileName, List<ConfigFinding> findings) {
+        return new ConfigException(findings, fileName);
+    }
+
+    List<ConfigFinding> findings() {
+        return findings;
     }
 
     public List<ConfigError> errors() {
-        return errors;
+        return findings.stream()
+                .map(finding -> new ConfigError(finding.path(), finding.line(), finding.message()))
+                .toList();
     }
 
     public String fileName() {
@@ -35,6 +45,6 @@ public final class ConfigException extends RuntimeException {
     }
 
     public List<String> lines() {
-        return errors.stream().map(error -> error.render(fileName)).toList();
+        return findings.stream().map(finding -> finding.render(fileName)).toList();
     }
 }

@@ -2,7 +2,7 @@ package io.weir.model;
 
 import java.util.List;
 
-/** Chooses the configuration error to show when only one line can be printed. */
+/** Chooses one of several error messages by its text. Weir does not use this; it stays for programs that do. */
 public final class Problems {
 
     public static final String UNKNOWN_KEY = "unknown key :";

@@ -1,6 +1,5 @@
 package io.weir.admin.metrics;
 
-import io.weir.model.Problems;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
@@ -46,11 +45,11 @@ public final class ReloadCounts {
         lastGoodAt = at;
     }
 
-    /** @param reasons the error messages; at least one */
+    /** @param reasons at least one error message, with the one to show first */
     public synchronized void failed(Result result, List<String> reasons) {
         counts.merge(result, 1L, Long::sum);
         failure = Optional.of("the last reload failed, so the previous configuration stays in force: "
-                + Problems.foremost(reasons).lines().findFirst().orElse("")
+                + reasons.getFirst().lines().findFirst().orElse("")
                 + (reasons.size() > 1 ? " (and " + (reasons.size() - 1) + " more in the log)" : "")
                 + (result == Result.REFUSED ? "; correct the file" : "; remove the cause") + ", then 'weir reload'");
     }

@@ -11,7 +11,6 @@ import io.weir.model.IpAddress;
 import io.weir.model.KeyFile;
 import io.weir.model.NodeLocation;
 import io.weir.model.PortRange;
-import io.weir.model.Problems;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -89,7 +88,7 @@ public record NodeAddress(
             }
             int more = wrong.problems().size() - 1;
             note.accept("warning: "
-                    + ControlCharacters.replaceInLines(Problems.foremost(wrong.problems()))
+                    + ControlCharacters.replaceInLines(wrong.mainProblem())
                     + (more > 0 ? " (and " + more + " more: see 'weir check')" : ""));
             return found;
         }

@@ -1,7 +1,17 @@
 package io.weir.config.edn;
 
 /** A configuration error or warning with its location, the internal form of {@link io.weir.config.ConfigError}. */
-public record ConfigFinding(String path, int line, String message) {
+public record ConfigFinding(String path, int line, String message, Type type) {
+
+    /** The types of findings, with the most useful one to show first. */
+    public enum Type {
+        UNKNOWN_KEY,
+        OTHER
+    }
+
+    public ConfigFinding(String path, int line, String message) {
+        this(path, line, message, Type.OTHER);
+    }
 
     /** Formats the finding like a compiler message: {@code config.edn:12: path: message}. */
     public String render(String fileName) {

@@ -18,7 +18,7 @@ public final class ConfigFindings {
         add(new ConfigFinding(path, line, message));
     }
 
-    void add(ConfigFinding error) {
+    public void add(ConfigFinding error) {
         if (errors.size() < MAX_ERRORS) {
             errors.add(error);
         } else {

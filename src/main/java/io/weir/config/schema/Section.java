@@ -1,9 +1,9 @@
 package io.weir.config.schema;
 
+import io.weir.config.edn.ConfigFinding;
 import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.Excerpt;
-import io.weir.model.Problems;
 import io.weir.model.Spelling;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -115,7 +115,10 @@ public final class Section {
         entries.forEach((key, value) -> {
             if (!known.contains(key)) {
                 String nearest = value.findings().isFull() ? "" : Spelling.nearest(key, known);
-                value.refuse(Problems.UNKNOWN_KEY + Excerpt.of(key) + "; the nearest known key is :" + nearest);
+                String message = "unknown key :" + Excerpt.of(key) + "; the nearest known key is :" + nearest;
+                value.findings()
+                        .add(new ConfigFinding(
+                                value.path(), value.edn().line(), message, ConfigFinding.Type.UNKNOWN_KEY));
             }
         });
     }

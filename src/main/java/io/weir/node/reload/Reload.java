@@ -5,6 +5,7 @@ import io.weir.admin.metrics.ReloadCounts.Result;
 import io.weir.api.Operations;
 import io.weir.config.Changes;
 import io.weir.config.ConfigException;
+import io.weir.config.ErrorRanking;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
 import io.weir.model.Change;
@@ -105,14 +106,11 @@ public final class Reload {
             done(why, changes);
             wanted.file().warnings().forEach(LOG::warn);
             return changes;
-        } catch (ConfigException refused) {
-            refused(count, Result.REFUSED, why, refused.lines());
-            throw refused;
-        } catch (RefusedException refused) {
-            refused(count, Result.REFUSED, why, List.of(String.valueOf(refused.getMessage())));
+        } catch (ConfigException | RefusedException refused) {
+            refused(count, Result.REFUSED, why, refused);
             throw refused;
         } catch (RuntimeException failed) {
-            refused(count, Result.FAILED, why, List.of(String.valueOf(failed.getMessage())));
+            refused(count, Result.FAILED, why, failed);
             throw failed;
         }
     }
@@ -127,9 +125,12 @@ public final class Reload {
         lines(changes).forEach(line -> LOG.info("  {}", line));
     }
 
-    private void refused(BiConsumer<Result, List<String>> count, Result result, String why, List<String> reasons) {
+    private void refused(BiConsumer<Result, List<String>> count, Result result, String why, RuntimeException cause) {
+        List<String> reasons = cause instanceof ConfigException invalid
+                ? invalid.lines()
+                : List.of(String.valueOf(cause.getMessage()));
         unsaved.reloading(false);
-        count.accept(result, reasons);
+        count.accept(result, cause instanceof ConfigException invalid ? ErrorRanking.of(invalid) : reasons);
         ended.run();
         record.fail(result, reasons);
         LOG.error("reload ({}): {}; the previous configuration stays in effect", why, result.word());

@@ -5,21 +5,20 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
-import java.util.List;
+import io.weir.config.ErrorRanking;
 import org.junit.jupiter.api.Test;
 
 class ReloadCountsTest {
 
     @Test
     void a_refused_reload_reports_a_misspelt_key_rather_than_the_errors_that_it_causes() {
-        List<String> errors = catchThrowableOfType(ConfigException.class, () -> ConfigFile.parse("""
+        ConfigException invalid = catchThrowableOfType(ConfigException.class, () -> ConfigFile.parse("""
                 {:proxies [{:name "web" :default-target {:ip "10.0.0.1" :port 80}
-                            :lisen {:interfaces ["eth0"] :port 80}}]}""", "weir.edn"))
-                .lines();
-        assertThat(errors.getFirst()).doesNotContain(":lisen");
+                            :lisen {:interfaces ["eth0"] :port 80}}]}""", "weir.edn"));
+        assertThat(invalid.lines().getFirst()).doesNotContain(":lisen");
 
         ReloadCounts counts = new ReloadCounts(0);
-        counts.failed(ReloadCounts.Result.REFUSED, errors);
+        counts.failed(ReloadCounts.Result.REFUSED, ErrorRanking.of(invalid));
 
         assertThat(counts.failure())
                 .get()

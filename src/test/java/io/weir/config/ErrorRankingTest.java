@@ -1,0 +1,33 @@
+package io.weir.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.weir.cli.CommandFailure;
+import io.weir.cli.Failures;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ErrorRankingTest {
+
+    @Test
+    void a_failed_command_lists_errors_in_file_order_but_its_main_problem_is_the_unknown_key() {
+        String text = """
+                {:proxies [{:name "web" :default-target "10.0.0.1:80"
+                            :lisen {:port 80}}]}""";
+
+        CommandFailure failure = catchThrowableOfType(
+                CommandFailure.class, () -> Failures.ofConfig(() -> ConfigFile.parse(text, "weir.edn")));
+
+        assertThat(failure.problems().getFirst()).contains("listen: is missing");
+        assertThat(failure.mainProblem()).contains("unknown key :lisen");
+    }
+
+    @Test
+    void the_text_of_a_message_does_not_affect_its_rank() {
+        ConfigException invalid = new ConfigException(
+                "", List.of(new ConfigError("", 0, "first"), new ConfigError("", 0, "unknown key :quoted")));
+
+        assertThat(ErrorRanking.of(invalid)).containsExactly("first", "unknown key :quoted");
+    }
+}
