@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The package appends this to the completion generated from the program's options. It adds names that come from the running node.
 
-# Prints the values of a field of "weir health", of all proxies or of one. Without the admin API's key it prints nothing.
+# Prints the values of one field of "weir health", for all proxies or for one proxy. Prints nothing without access to the admin API key.
 _weir_names() {
     timeout 5 weir health ${2:+"$2"} --json 2>/dev/null | grep -o "\"$1\" *: *\"[^\"]*\"" | cut -d '"' -f 4 | sort -u
 }
@@ -11,7 +11,7 @@ _weir() {
     local -a words arguments=()
     local line=${COMP_LINE:0:COMP_POINT} current word previous offered
 
-    # COMP_WORDS is split at colons, and targets have them.
+    # Split the line here, because bash splits COMP_WORDS at colons, and target addresses contain colons.
     read -ra words <<<"${line}_"
     current=${words[-1]%_}
     unset 'words[-1]'

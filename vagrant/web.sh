@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# A backend that answers with its name. It routes to clients through the load balancers.
+# Sets up a backend that replies with its host name, and routes its replies through the load balancers.
 set -e
 DEBIAN_FRONTEND=noninteractive apt-get install -y -q nginx-light
 hostname >/var/www/html/index.html

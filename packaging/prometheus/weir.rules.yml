@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Alerts on Weir's metrics. Prometheus reads them by `rule_files`; the job is called weir, as in the manual's page on metrics.
+# Alerts on Weir's metrics. Add this file to `rule_files`. The scrape job must be named weir, as on the manual's metrics page.
 groups:
   - name: weir
     rules:

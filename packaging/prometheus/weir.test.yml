@@ -1,4 +1,4 @@
-# Each alert fires in the first test, and none in the second, whose node is well.
+# Every alert fires in the first test. No alert fires in the second test, whose node is healthy.
 rule_files: [weir.rules.yml]
 evaluation_interval: 30s
 tests:

@@ -1,18 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Makes Java's archive of the classes that a node and its commands load, for the source tree and for the package. Sourced by build.sh.
+# Creates the JVM's class data sharing (CDS) archive, which speeds up the start of a node and of the commands. Both the source tree and the
+# package use such an archive. Sourced by build.sh.
 #
-# It is made from lists of classes, so that one archive serves several runs.
+# Training runs of the program record the classes that they load. The archive is built from these lists, so that it covers all the runs.
 
 can_run_node() { ((EUID == 0)) && [[ $(stat -f -c %T /sys/fs/bpf 2>/dev/null) == bpf_fs ]]; }
 
-# Runs the program with the given JDK and class path, and writes the loaded classes to target/archive.classes. Where no node can run, it
-# only checks and imports a file.
+# Runs the program with the given JDK and class path, and writes the loaded classes to target/archive.classes. If no node can run on this
+# host, only "weir check" and "weir import" are recorded.
 record_classes() {
     local TRAINING NODE='' PINS=/sys/fs/bpf/weir-training-$$ status=1
-    # The reload comes by SIGHUP, which nohup leaves ignored. Ctrl-C must also end a node in the background.
+    # Restore the default handlers: a reload needs SIGHUP, which nohup ignores, and Ctrl-C must also stop a background node.
     local TRAINED=(env --default-signal=HUP --default-signal=INT "$1/bin/java" "${JVM_OPTIONS[@]}" -cp "$2")
-    TRAINING=$(mktemp -d) || return 1 # the tree may be another user's, so keep the keyring elsewhere
+    TRAINING=$(mktemp -d) || return 1 # the source tree may belong to another user, so keep the keyring outside it
     : >"$TARGET/training.log"
     write_training
     mount_bpffs

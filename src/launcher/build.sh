@@ -1,24 +1,24 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Builds the node with Maven, and the data path before it, if a source has changed. Sourced by weir.
+# Compiles the BPF data path and then builds the Java program with Maven, if a source file has changed. Sourced by weir.
 #
-#   target/weir.jar               the node; target/lib/ its libraries, in the order of target/classpath.runtime
+#   target/weir.jar               the program. Its libraries are in target/lib/, and target/classpath.runtime gives their order
 #   target/java.options           the JVM options, one per line
-#   target/weir.jsa               its class archive for a fast start, see archive.sh
+#   target/weir.jsa               the class archive for a fast start, see archive.sh
 
 # shellcheck source=src/launcher/bpf.sh
 . "$(dirname "${BASH_SOURCE[0]}")/bpf.sh"
 # shellcheck source=src/launcher/archive.sh
 . "$(dirname "${BASH_SOURCE[0]}")/archive.sh"
 
-# The libraries are copies: Maven's repository is in the builder's home, which other users cannot read.
+# Prints the class path. It uses copies of the libraries, because other users cannot read the Maven repository in the builder's home.
 runtime_class_path() {
     local jars
     mapfile -t jars < <(libraries)
     (IFS=:; echo "$TARGET/weir.jar:${jars[*]/#*\//$TARGET/lib/}")
 }
 
-# The paths in Maven's repository, one per line.
+# Prints the paths of the libraries in the Maven repository, one per line.
 libraries() { tr : '\n' <"$TARGET/classpath.runtime"; }
 
 copy_libraries() {
@@ -42,13 +42,13 @@ alone() {
     ) 9>"$TARGET/.lock"
 }
 
-# Whether anything that goes into a build is newer than the stamp. Directories count: removing a file updates its directory.
+# Succeeds if any build input is newer than the stamp file. Directories are checked too, because deleting a file updates its directory.
 is_stale() {
     local stamp=$TARGET/$1 sources=("$ROOT/pom.xml" "$ROOT/bpf" "$ROOT/src/launcher" "$ROOT/.mvn" "$ROOT/cluster-config" "${@:2}")
     [[ ! -e $stamp || -n $(find "${sources[@]}" -newer "$stamp" -print -quit 2>/dev/null) ]]
 }
 
-# The optional argument is a function to run in parallel with the training.
+# The optional argument is a function to run in parallel with the training run for the class archive.
 # shellcheck disable=SC2120 # most callers pass no argument
 build_program() {
     is_stale .built "$ROOT/src/main" "$ROOT/src/bench/bpf" || return 0
@@ -58,7 +58,7 @@ build_program() {
 
 build_program_now() {
     is_stale .built "$ROOT/src/main" "$ROOT/src/bench/bpf" || return 0
-    touch "$TARGET/.building" # a source saved while the build runs must count as newer than it
+    touch "$TARGET/.building" # stamp the start, so that a file saved during the build triggers another build
     compile_bpf
     say "building the node"
     forget_resources
@@ -89,8 +89,8 @@ build_tests_now() {
     mv "$TARGET/.building-tests" "$TARGET/.built-tests"
 }
 
-# Under sudo, gives the build to the owner of the sources, so that the next build needs no sudo. In a tree that root owns, the build
-# stays root's, because a service may run it.
+# Under sudo, transfers the build output to the owner of the sources, so that the next build needs no sudo. If root owns the source tree,
+# root keeps the output, because a service may run it.
 give_back() {
     if ((EUID == 0)) && [[ -n ${SUDO_UID:-} && $(stat -c %u "$ROOT") == "$SUDO_UID" ]]; then
         chown -R "$SUDO_UID:${SUDO_GID:-$SUDO_UID}" "$TARGET"
@@ -106,16 +106,16 @@ maven() {
     fi
 }
 
-# A jar, because the JVM keeps an archive of classes only for jars.
+# Packs the classes into a jar, because the JVM only archives classes that come from jars.
 make_jar() {
     "$JAVA_HOME/bin/jar" --create --file "$TARGET/weir.jar.new" -C "$TARGET/classes" .
     mv "$TARGET/weir.jar.new" "$TARGET/weir.jar"
     printf '%s\n' "${JVM_OPTIONS[@]}" -cp "$(runtime_class_path)" >"$TARGET/java.options"
 }
 
-# Without an archive the node only starts slower.
+# Creates the class archive. A failure is only a warning, because the node also starts without an archive, but more slowly.
 train() {
-    rm -f "$TARGET"/weir{.jsa,.aot,-verbs.aot} # also those of earlier launchers
+    rm -f "$TARGET"/weir{.jsa,.aot,-verbs.aot} # the .aot files are from earlier launchers
     if ! record_classes "$JAVA_HOME" "$(runtime_class_path)"; then
         say "the node will start slower, because its training failed: see $TARGET/training.log"
     elif dump_archive "$JAVA_HOME" "$(runtime_class_path)" "$TARGET/archive.classes" "$TARGET/weir.jsa.new" -XX:+AOTClassLinking; then

@@ -2,9 +2,9 @@
 # shellcheck shell=bash
 # Installs what the host needs: packages, a JDK and a mounted bpffs. Sourced by weir.
 #
-# A package is written as its name, or as COMMAND=PACKAGE where any installation of the command will do.
+# An entry in a package list is a package name or COMMAND=PACKAGE. The second form installs the package only if the command is missing.
 
-# shellcheck disable=SC2034 # used by the others
+# shellcheck disable=SC2034 # used by the other launcher scripts
 RUNTIME_PACKAGES=(libbpf1 ip=iproute2 nsenter=util-linux)
 BUILD_PACKAGES=(mvn=maven clang libbpf-dev linux-libc-dev flock=util-linux)
 TEST_PACKAGES=(
@@ -24,10 +24,10 @@ is_installed() { [[ $(dpkg-query -W -f '${db:Status-Abbrev}' "$1" 2>/dev/null) =
 
 is_offered() { [[ -n $(apt-cache madison "$1" 2>/dev/null) ]]; }
 
-# The versions of clang whose programs load on every supported kernel (src/test/kernels/load-on.sh), the best tested first.
+# The clang versions whose BPF programs load on every supported kernel (see src/test/kernels/load-on.sh). The best-tested version is first.
 CLANG_VERSIONS=(19 20 21 22 18)
 
-# Prints the compiler for the data path. Kernels reject the code of older versions, and newer ones are not tested yet.
+# Prints the path of a supported clang. Kernels reject the code of older versions, and newer versions are not tested yet.
 find_clang() {
     local name version
     for name in "${CLANG_VERSIONS[@]/#/clang-}" clang; do
@@ -48,7 +48,7 @@ find_clang_format() {
     return 1
 }
 
-# The package of clang or clang-format to install.
+# Prints the name of the package to install for clang or clang-format.
 llvm_package() {
     local version
     for version in "${CLANG_VERSIONS[@]}"; do
@@ -91,7 +91,7 @@ need_packages() {
 
 update_package_lists() {
     say "fetching the package lists"
-    apt-get -q -o DPkg::Lock::Timeout=300 update >>"$(apt_log)" 2>&1 || true # a stale mirror is no reason to stop
+    apt-get -q -o DPkg::Lock::Timeout=300 update >>"$(apt_log)" 2>&1 || true # an unreachable or stale mirror is not fatal
 }
 
 apt_log() { mkdir -p "$TARGET" && echo "$TARGET/apt.log"; }
@@ -108,7 +108,7 @@ apt_install() {
     fi
     allow_service_starts
     local service
-    for service in nginx haproxy prometheus keepalived bird conntrackd; do # installed for tests, not to serve at the next boot
+    for service in nginx haproxy prometheus keepalived bird conntrackd; do # only the tests need these services, so do not start them at boot
         if [[ " $* " == *" $service"* ]] && command -v systemctl >/dev/null; then
             systemctl disable --quiet "$service" >>"$(apt_log)" 2>&1 || true
         fi
@@ -119,12 +119,12 @@ apt_get_install() {
     local status=0
     DEBIAN_FRONTEND=noninteractive apt-get -y -q --no-install-recommends -o DPkg::Lock::Timeout=300 \
         install "$@" >>"$(apt_log)" 2>&1 || status=$?
-    give_back # this may have created the log's directory
+    give_back # apt_log may have created target/ as root
     return "$status"
 }
 
-# Debian starts a service when its package is installed, unless this file forbids it. An existing file belongs to the administrator and is
-# kept.
+# Debian starts a service when its package is installed, unless this file forbids it. If the file already exists, it belongs to the
+# administrator and is left unchanged.
 POLICY=/usr/sbin/policy-rc.d
 forbid_service_starts() {
     [[ ! -e $POLICY ]] || return 0

@@ -2,7 +2,8 @@
 # shellcheck shell=bash
 # Lints the shell scripts and the dashboard's JavaScript. The compilers check Java and C (build.sh). Sourced by weir.
 
-# npm keeps biome in its own cache. The version is pinned because rules differ between versions; biome.json adds to the recommended rules.
+# npm keeps biome in its own cache. The version is pinned, because the rules differ between versions. biome.json enables more rules than the
+# recommended ones.
 BIOME=@biomejs/biome@2.6.11
 
 run_lint() {
@@ -13,7 +14,7 @@ run_lint() {
     files=$(git ls-files --cached --others --exclude-standard) || die "lint: git lists the files, and $ROOT is no clone"
     while IFS= read -r file; do
         if [[ ! -f $file ]]; then
-            continue # removed, and git still lists it
+            continue # git still lists a deleted file
         elif [[ $file == *.js ]]; then
             javascript+=("$file")
         elif [[ $file == *.sh || $file == *.bash ]] || is_shell_script "$file"; then

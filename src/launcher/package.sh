@@ -56,8 +56,8 @@ package_now() {
 
 mebibytes() { echo "$((($1 + 524288) / 1048576)) MiB"; }
 
-# Prints information about the last commit. Fails in a tree without git, even inside another repository. git may read another user's tree,
-# because weir has checked the owner already.
+# Prints information about the last commit. Fails if the source tree is not a git clone, even if it lies inside another repository.
+# Overriding safe.directory is safe, because the launcher has already checked the tree's owner.
 last_commit() {
     GIT_CEILING_DIRECTORIES=$(dirname "$ROOT") git -c safe.directory='*' -C "$ROOT" log -1 --format="$1" 2>/dev/null
 }
@@ -81,7 +81,7 @@ link_runtime() {
     chmod -R u+w,go-w "$1"
 }
 
-# Jars keep the order and the times of their entries.
+# A jar records the order and the timestamps of its entries, so both are fixed to make the build reproducible.
 copy_program() {
     local home=$1/$HOME_OF_PACKAGE lib=$1/$JARS_OF_PACKAGE jars
     mkdir -p "$lib"
@@ -123,8 +123,8 @@ copy_surroundings() {
     gzip -9n "$root"/usr/share/man/man[58]/*
 }
 
-# Archives the classes that the node and the commands loaded in training, with the package's own Java. The JVM validates the archive by the
-# jars' sizes and timestamps, so these are set first. Classes are not linked ahead of time as in the source tree, because that is not
+# Creates the class archive with the package's own Java runtime. The JVM validates the archive against the sizes and timestamps of the jars,
+# so the caller must set the timestamps first. Unlike in the source tree, classes are not linked ahead of time, because that is not
 # reproducible.
 archive_classes() {
     local path
@@ -134,7 +134,7 @@ archive_classes() {
         die "Java could not archive its classes: see $TARGET/archive.log"
 }
 
-# Train even if the list is not renewed, to prove that the trimmed runtime has everything the program needs.
+# The training also runs without --train, to prove that the trimmed runtime has everything the program needs.
 train_package() {
     record_classes "$1/$HOME_OF_PACKAGE/runtime" "$(packaged_class_path "$1")" ||
         die "the package's program does not run: see $TARGET/training.log"
@@ -145,11 +145,12 @@ renew_archived_classes() {
     say "wrote $ARCHIVED_CLASSES: commit it"
 }
 
-# The classes of the last training run. Constant pool entries (@cp) are omitted because they move with each change of a class. So are
-# lambdas for picocli's interfaces: its class files are old, and one such lambda would keep all other implementations out of the archive.
+# Prints the classes of the last training run. Constant pool entries (@cp) are omitted, because they change whenever a class changes.
+# Lambdas for picocli's interfaces are omitted too: picocli has an old class file version, and one such lambda would keep all other
+# implementations of the interface out of the archive.
 trained_classes() { grep -v -e '^@cp' -e '^@lambda-proxy.*)Lpicocli/' "$TARGET/archive.classes" | sort -u; }
 
-# Only warns, because classes that are missing from the archive are loaded from the jars.
+# A stale list is only a warning, because the JVM loads the missing classes from the jars.
 warn_of_stale_classes() {
     local missing
     missing=$(trained_classes | comm -23 - "$ROOT/$ARCHIVED_CLASSES" | wc -l)
@@ -179,10 +180,10 @@ describe_package() {
     control=${control/@MAINTAINER@/"$maintainer"}
     echo "${control/@SIZE@/"$(installed_size "$root")"}" >"$root/DEBIAN/control"
     (cd "$root" && find . -path ./DEBIAN -prune -o -type f -printf '%P\0' | sort -z | xargs -0 md5sum) >"$root/DEBIAN/md5sums"
-    chmod -R u=rwX,go=rX "$root" # whatever the umask
+    chmod -R u=rwX,go=rX "$root" # the modes must not depend on the umask
 }
 
-# The size in KiB by Debian's rule, which does not depend on the file system: a directory counts as 1.
+# Prints the installed size in KiB by Debian's rule, which does not depend on the file system: a directory counts as 1 KiB.
 installed_size() {
     find "$1" -path "$1/DEBIAN" -prune -o -printf '%y %s\n' |
         awk '{ size += $1 == "f" ? int(($2 + 1023) / 1024) : 1 } END { print size }'

@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Tests real NIC drivers: a load balancer in qemu, with typical NIC arrangements, between clients and backends in network namespaces. For
-# each arrangement, mode and family, prints what arrived and what the data path counted.
+# Tests real NIC drivers. A load balancer with typical NIC arrangements runs in qemu, between clients and backends in network namespaces.
+# For each arrangement, mode and address family, the script prints what arrived and what the data path counted.
 #
 #   cards.sh [--mode MODE]... [--arrangement NAME]... [--short] [KERNEL...]
-#   cards.sh --rates [KERNEL]      how fast, beside nftables, for ./weir bench cards: see cards/rates.sh
+#   cards.sh --rates [KERNEL]      compares packet rates with nftables, for ./weir bench cards; see cards/rates.sh
 #
-# KERNEL is a Debian kernel package (a file), or the beginning of a version that apt offers (6.1, 6.12); without one, the newest that apt knows.
-# MODE is auto, native, generic or tc. Each arrangement is tried without weir first, by plain routing: what fails there is the
-# lab's own fault. --short moves 2 MB instead of 20. Names of arrangements: --list.
+# KERNEL is a Debian kernel package file, or the prefix of a version that apt offers (6.1, 6.12). The default is the newest version. MODE is
+# auto, native, generic or tc. Each arrangement is first tested with plain routing and without Weir; a failure there is a fault of the lab.
+# --short transfers 2 MB instead of 20 MB. --list prints the names of the arrangements.
 #
-# Exit code 0 when every row is right, or a mode other than auto refused with a reason; 1 when not; 2 when the lab does not work.
-# All cells are in target/cards/KERNEL.tsv.
+# The exit code is 0 if all rows pass, 1 if a row fails, and 2 if the lab does not work. A row also passes if a mode other than auto is
+# refused with a reason. The full results are in target/cards/KERNEL.tsv.
 set -euo pipefail
 
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -34,10 +34,10 @@ source "$HERE/cards/arrangements.sh"
 # shellcheck source-path=SCRIPTDIR source=cards/table.sh
 source "$HERE/cards/table.sh"
 
-# The lab runs in its own namespaces, so labs are isolated, and the kernel removes everything when the first process ends. That process ends
-# with this script, even after SIGKILL.
+# The lab runs in its own namespaces, which isolates it from other labs. The kernel removes everything when the lab's first process exits.
+# That process dies with this script, even after SIGKILL.
 run_lab() {
-    # shellcheck disable=SC2016 # for the inner shell
+    # shellcheck disable=SC2016 # the inner shell expands the variables
     exec setpriv --pdeathsig KILL unshare --net --mount --pid --fork --mount-proc --kill-child \
         bash -c 'mkdir -p /run/netns && mount -t tmpfs netns /run/netns && mount -t tmpfs lab "$2" && exec "$@"' \
         - "$HERE/cards/lab.sh" "$TARGET/cards/lab" "$@"

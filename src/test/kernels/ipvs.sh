@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs keepalived with IPVS in a Debian kernel, in the place of the host of this network namespace: the guest gets the cable and the
-# IPv4 addresses of eth0. ImportLabTest starts it, and ends it with SIGTERM.
+# Runs keepalived with IPVS on a Debian kernel in qemu. The guest replaces the host of this network namespace: it takes over the link and
+# the IPv4 addresses of eth0. ImportLabTest starts this script, and stops it with SIGTERM.
 #
 #   ipvs.sh KEEPALIVED.CONF DIRECTORY      DIRECTORY is for the guest's files
 set -euo pipefail
@@ -19,7 +19,7 @@ source "$ROOT/src/launcher/host.sh"
 # shellcheck source-path=SCRIPTDIR source=kernel.sh
 source "$HERE/kernel.sh"
 
-# Without arguments it only fetches what it needs, for which a lab's namespace has no network.
+# Without arguments, the script only downloads its dependencies. That is a separate step, because a lab's namespace has no internet access.
 need_packages "${KERNEL_PACKAGES[@]}" qemu-system-x86_64=qemu-system-x86 busybox-static keepalived=keepalived
 KERNEL=$(kernel_directory 6.1)
 (($# == 2)) || exit 0

@@ -1,20 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Debian's kernels for guests: fetched with apt, unpacked once, and the modules a guest needs before it has a file system.
-# Sourced by load-on.sh and cards.sh, which have say, die, TARGET and the kernel's ARCHITECTURE as Debian calls it.
+# Downloads Debian kernels for guests with apt, unpacks each once, and installs the modules that a guest needs before it has a file system.
+# Sourced by load-on.sh and cards.sh, which define say, die, TARGET and ARCHITECTURE (the kernel's Debian architecture).
 #
-#   target/kernels/NAME/boot/vmlinuz-…     as the package NAME holds it
+#   target/kernels/NAME/boot/vmlinuz-…     the kernel from the package NAME
 #   target/kernels/NAME/lib/modules/…      with modules.dep, which the package does not contain
 
-# shellcheck disable=SC2034 # used by the others; entries as in host.sh, where TEST_PACKAGES has them too
+# shellcheck disable=SC2034 # used by the other scripts; the format is that of host.sh, which also lists these in TEST_PACKAGES
 KERNEL_PACKAGES=(cpio=cpio depmod=kmod xz=xz-utils)
 
 # Modules for enter-host.sh.
 # shellcheck disable=SC2034
 HOST_MODULES=(virtio_pci 9pnet_virtio 9p overlay)
 
-# Prints the directory of a kernel: KERNEL is a package file, or the beginning of a version that apt offers,
-# perhaps with the architecture in front.
+# Prints the directory of an unpacked kernel. The argument is a package file, or the prefix of a version that apt offers, optionally
+# preceded by the architecture.
 kernel_directory() {
     local package=$1 name directory release
     if [[ -f $package ]]; then
@@ -33,7 +33,7 @@ kernel_directory() {
         mkdir -p "$TARGET/kernels"
         release=$(mktemp -d "$TARGET/kernels/.new.XXXXXX")
         unpack_kernel "$package" "$name" "$release"
-        mv -T "$release" "$directory" 2>/dev/null || rm -rf "$release" # another run was first
+        mv -T "$release" "$directory" 2>/dev/null || rm -rf "$release" # a concurrent run has already unpacked this kernel
     fi
     echo "$directory"
 }

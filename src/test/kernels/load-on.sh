@@ -4,16 +4,16 @@
 #
 #   load-on.sh [--clang=COMMAND]... [--test CLASS]... KERNEL...
 #
-# KERNEL is a Debian kernel package (a file), or the beginning of a version that apt offers (6.1, 6.12); with arm64: or amd64:
-# in front it is for that architecture, otherwise for this machine's. "running" is this machine's kernel, which takes root.
-# COMMAND is a clang of any version; one boot tries the programs of each. Without one, those of the build are tried.
-# CLASS is one of the node's test classes, by its full name; they run in the guest too, as ./weir test last built them.
-# Ends with one line a kernel; exit code 1 when one failed, 2 when something needed is missing.
+# KERNEL is a Debian kernel package file, or the prefix of a version that apt offers (6.1, 6.12). A leading arm64: or amd64: selects
+# the architecture; the default is this machine's. "running" means this machine's own kernel, and needs root.
+# COMMAND is any version of clang. One boot tests the programs of all given compilers. The default is the programs of the build.
+# CLASS is the fully qualified name of a test class. The class also runs in the guest, as ./weir test last built it.
+# Finally prints one line per kernel. The exit code is 1 if a kernel failed, and 2 if a prerequisite is missing.
 set -euo pipefail
 
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 ROOT=$(cd "$HERE/../../.." && pwd)
-SECONDS_TO_RUN=${SECONDS_TO_RUN:-1200} # emulated, a kernel boots in about 20, a test class takes minutes
+SECONDS_TO_RUN=${SECONDS_TO_RUN:-1200} # under emulation, a boot takes about 20 s and a test class takes minutes
 TARGET=$ROOT/target
 say() { echo "load-on: $*" >&2; }
 die() {
@@ -43,7 +43,7 @@ choose_architecture() {
             TRIPLET=x86_64-linux-gnu CONSOLE=ttyS0 PACKAGE=qemu-system-x86
             MACHINE=(qemu-system-x86_64 -cpu max)
             ;;
-        arm64) # signing pointers by the architecture's own algorithm would take most of an emulator's time
+        arm64) # pointer authentication with the standard algorithm would take most of the emulator's time
             TRIPLET=aarch64-linux-gnu CONSOLE=ttyAMA0 PACKAGE=qemu-system-arm
             MACHINE=(qemu-system-aarch64 -machine virt -cpu "max,pauth-impdef=on")
             ;;
@@ -61,8 +61,8 @@ need() {
         die "--test runs this machine's Java, which no kernel for $ARCHITECTURE can run"
 }
 
-# A guest is made of this machine's programs. For another architecture, they are fetched and unpacked by an apt with its own
-# empty state, so this machine's package lists and packages do not change.
+# A guest uses this machine's programs. For another architecture, apt downloads the programs with a separate, empty state directory, so this
+# machine's package lists and packages do not change.
 prepare_sysroot() {
     local state=$WORK/apt-$ARCHITECTURE libgcc package
     SYSROOT=/
@@ -87,7 +87,7 @@ prepare_sysroot() {
     apt-get -qq -y --no-install-recommends --download-only install "$libgcc" libbpf-dev iproute2 busybox-static >&2 ||
         die "apt could not fetch packages for $ARCHITECTURE"
     mkdir -p "$SYSROOT"/usr/{bin,sbin,lib,lib64}
-    ln -s usr/{bin,sbin,lib,lib64} "$SYSROOT" # packages have files on both sides
+    ln -s usr/{bin,sbin,lib,lib64} "$SYSROOT" # packages install into both /bin and /usr/bin, and so on
     for package in "$state"/cache/archives/*.deb; do
         dpkg --fsys-tarfile "$package" | tar -x --keep-directory-symlink -C "$SYSROOT"
     done
@@ -103,7 +103,7 @@ install_program() {
     done < <(readelf -d "$from" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p')
 }
 
-# A directory for each compiler, for all kernels: the objects are the same on each architecture.
+# Compiles the BPF objects into one directory per compiler. All kernels share them, because they are the same on every architecture.
 compile_objects() {
     local compiler
     mkdir "$WORK/objects"

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
-# Runs the guest's program on the objects of each compiler, each time on a new veth pair with two neighbours behind it. Needs a
-# network of its own: a guest, or a namespace.
+# Runs the guest's test program on the BPF objects of each compiler. Each run gets a new veth pair with two neighbours behind it. Run this
+# script only in an isolated network: a guest or a network namespace.
 #
 #   trials.sh PROGRAM DIRECTORY      DIRECTORY has a directory of objects for each compiler
 make_network() {

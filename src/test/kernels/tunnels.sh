@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Direct server return to a real Linux server: a Debian kernel in qemu unpacks the tunnels, prepared by what "weir backend" prints.
-# The router in front of it takes packets of 1,400 bytes, less than the MSS assumes, so clients need its ICMP errors.
-# Fails unless the server's checks pass and every byte comes back: by IPIP and GUE, with each family inside either.
+# Tests direct server return with a real Linux server. A Debian kernel in qemu decapsulates the packets, configured by the commands that
+# "weir backend" prints. The router in front of the server has an MTU of 1,400 bytes, less than the MSS assumes, so clients depend on its
+# ICMP errors. The test fails unless the health checks pass and every byte is echoed, for IPIP and GUE with each combination of inner and
+# outer address family.
 #
-#   tunnels.sh [MEGABYTES [KERNEL]]      20 through each of the eight tunnels; a kernel as for cards.sh
+#   tunnels.sh [MEGABYTES [KERNEL]]      MEGABYTES per tunnel (default: 20; there are eight tunnels); KERNEL as for cards.sh
 set -euo pipefail
 
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -21,7 +22,7 @@ source "$ROOT/src/launcher/host.sh"
 # shellcheck source-path=SCRIPTDIR source=kernel.sh
 source "$HERE/kernel.sh"
 
-# The lab has namespaces of its own, so the kernel removes all of it when this script ends.
+# The lab runs in its own namespaces, so the kernel removes the whole lab when this script exits.
 if (($$ != 1)); then
     ((EUID == 0)) || die "needs root, for network namespaces and a tap"
     need_packages "${KERNEL_PACKAGES[@]}" qemu-system-x86_64=qemu-system-x86 busybox-static socat=socat
@@ -41,7 +42,7 @@ await() { # WHAT COMMAND...
     die "waited in vain until $1: $(tail -n 5 "$LAB/console" "$LAB/weir.log")"
 }
 
-# This namespace is the router, and has the switch of the client and the load balancer.
+# This namespace is the router. It also holds the bridge that connects the client and the load balancer.
 sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1 net.ipv6.conf.default.accept_dad=0
 ip link add switch up type bridge
 ip address add 192.0.2.254/24 dev switch
@@ -79,7 +80,7 @@ done; done; done)
     echo "export PATH=$PATH; modprobe virtio_net; ip link set lo up; ip link set eth0 up"
     echo "ip address add 10.80.1.2/24 dev eth0; ip address add fd80:1::2/64 dev eth0 nodad"
     echo "ip route add default via 10.80.1.1; ip route add ::/0 via fd80:1::1"
-    while read -r port _; do # each twice, because an operator may do that
+    while read -r port _; do # run each setup twice, because an operator may do that
         "$ROOT/weir" backend "p$port" --from 192.0.2.1 --from 2001:db8::1 --mtu 1500 -c "$LAB/weir.edn" | sed -n '/^# The same at each boot/q; p; p'
         echo "socat -b 65536 TCP6-LISTEN:$port,ipv6only=0,fork,reuseaddr EXEC:cat,nofork &"
     done <<<"$PROXIES"
@@ -108,7 +109,7 @@ await "all targets pass their checks" are_healthy
 head -c "${MEGABYTES}M" /dev/urandom >"$LAB/sent"
 while read -r port tunnel vip target; do
     ip netns exec client sh -c 'ip route flush cache; ip -6 route flush cache'
-    # shellcheck disable=SC2094 # both only read it
+    # shellcheck disable=SC2094 # both commands only read the file
     ip netns exec client socat -t 60 -T 60 - "TCP:${vip/*:*/[$vip]}:$port" <"$LAB/sent" | cmp - "$LAB/sent"
     say "$MEGABYTES MB came back from $vip by $tunnel to $target; the client has learnt $(ip -n client route get "$vip" | grep -o 'mtu [0-9]*')"
 done <<<"$PROXIES"

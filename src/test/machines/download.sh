@@ -20,7 +20,7 @@ download() {
     await "the download has begun" is_sending
 }
 
-# Reads 640 KB per second until the function downloaded requests the rest.
+# Reads only 640 KB per second, until the function "downloaded" asks for the rest.
 trickle() {
     while [[ -e $SHARED/slow ]]; do
         head -c 64K
@@ -36,7 +36,7 @@ is_sending() {
     done | awk '$2 > 0 { found = 1 } END { exit !found }'
 }
 
-# Argument: a description of the steps during the download.
+# Finishes the download and verifies its checksum. The argument describes what happened during the download.
 downloaded() {
     is_sending || fail "a download ended too early: $1"
     rm "$SHARED/slow"

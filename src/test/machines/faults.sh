@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # guides.sh reads the faults and their signs.
-# The guides' network, and faults for its pair. Sourced after machines.sh. Each stage_… function causes one fault for client 192.0.2.9.
+# Creates the network for the guides, and injects faults into its pair. Sourced after machines.sh. Each stage_… function causes one fault
+# for the client 192.0.2.9.
 
 FAULTS=(no_route_back no_vip denied no_port differ)
 # What the first commands of "Find a fault" must print for each fault.
@@ -13,7 +14,7 @@ declare -A SIGNS=(
     [differ]="config_differs.*'weir cluster diff'"
 )
 
-# One switch with a client, three servers that answer with their names, and two bare hosts.
+# Creates one switch with a client, three servers that reply with their names, and two hosts without Weir.
 office() {
     local number
     debian_root "$SUITE" "$ROOT_OF_MACHINES"
@@ -34,7 +35,7 @@ office() {
 serves() { in_machine client curl -sf --max-time 3 http://192.0.2.80/; }
 master() { if in_machine lb-1 ip -brief address | grep -q 192.0.2.80; then echo lb-1; else echo lb-2; fi; }
 
-# Applies a configuration of one proxy with these keys.
+# Applies a configuration that has one proxy with the given keys.
 serve() {
     echo "{:proxies [{:name \"web\" :listen {:address \"192.0.2.80\" :port 80} $1}]}" >"$SHARED/fault.edn"
     in_machine "$(master)" weir apply --yes /shared/fault.edn >/dev/null
@@ -63,7 +64,7 @@ stage_denied() {
     try
 }
 
-# Open connections keep their ports, and a node of a pair has 18,140 for one target.
+# Exhausts the source ports with open connections. Each node of a pair has 18,140 source ports per target.
 stage_no_port() {
     local number
     serve ':mode :full-nat :default-target "192.0.2.23:8080"'
@@ -77,7 +78,7 @@ stage_no_port() {
     try
 }
 
-# The backup leaves the shared configuration, and gets another server in its file.
+# The backup stops using the shared configuration, and its own file gets a different server.
 stage_differ() {
     local backup=lb-1
     [[ $(master) != lb-1 ]] || backup=lb-2

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Runs every sh block of the manual's guides on machines with the package, and stages the faults that "Find a fault" must show.
 #
-#   guides.sh PACKAGE [SUITE]     a package of ./weir package; bookworm or trixie
+#   guides.sh PACKAGE [SUITE]     PACKAGE is built by ./weir package; SUITE is bookworm or trixie
 #
 # The blocks of moving-a-pair.md are run by migration.sh.
 set -euo pipefail

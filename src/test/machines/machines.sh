@@ -1,15 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Machines with a Debian and a real systemd of their own, in network namespaces (systemd-nspawn). Sourced by the scripts beside it.
+# Functions that run Debian machines with a real systemd in network namespaces (systemd-nspawn). Sourced by the scripts in this directory.
 #
-#   network                            two switches, for clients and for backends
+#   network                            creates two switches, one for clients and one for backends
 #   boot NAME HOST [both|clients|backends]
-#                                      a machine with 192.0.2.HOST and 10.0.0.HOST (IPv6: 2001:db8::HOST, 2001:db8:1::HOST)
-#   in_machine NAME COMMAND…           runs it there
-#   cut NAME                           takes all its network away at once, as a host that dies does
-#   kill_machine NAME                  ends it at once, as a power cut does; start NAME boots it again
+#                                      boots a machine with 192.0.2.HOST and 10.0.0.HOST (IPv6: 2001:db8::HOST, 2001:db8:1::HOST)
+#   in_machine NAME COMMAND…           runs a command in the machine
+#   cut NAME                           disconnects all of the machine's links at once, as if the host had died
+#   kill_machine NAME                  kills the machine, as a power failure would; start NAME boots it again
 
-# Several can run at once under other names.
+# Several sets of machines can run at the same time under different names.
 RUN_NAME=${RUN_NAME:-m}
 MACHINES=/run/weir-machines-$RUN_NAME
 SWITCH=weir-$RUN_NAME-switch
@@ -79,7 +79,7 @@ boot() {
     start "$name"
 }
 
-# Each machine has a BPF file system of its own, which a reboot empties. It is root's alone, as systemd mounts it.
+# Each machine has its own BPF file system, which is empty after a reboot. Only root can access it, as when systemd mounts it.
 start() {
     local name=$1 home=$MACHINES/$1
     mkdir -p "$home/bpf"
@@ -109,7 +109,7 @@ cut() {
     done
 }
 
-# Ends a machine at once, as a power cut does.
+# Kills a machine, as a power failure would.
 kill_machine() {
     local leader
     leader=$(leader "$1") || true
@@ -155,7 +155,7 @@ later_package() {
     rm -r "$files"
 }
 
-# Waits until a command succeeds, at most a minute.
+# Waits up to a minute for a command to succeed.
 await() {
     local what=$1 until=$((SECONDS + 60))
     shift

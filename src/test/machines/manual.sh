@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Runs the sh blocks of the manual on machines. Sourced after machines.sh. In a block, a line "# on HOST" says where the commands below it
-# are typed. EDIT is the command that stands in for the reader's editor.
+# Runs the manual's sh blocks on machines. Sourced after machines.sh. In a block, a line "# on HOST" selects the host for the commands below
+# it. EDIT is the command that replaces the reader's editor.
 
 SAID=$SHARED/said followed=()
 
 fail() { echo "FAILED: $*" >&2 && cat "$SAID" >&2 && exit 1; }
 says() { grep -qE "$1" "$SAID" || fail "nothing says '$1'"; }
 
-# The reader agrees to every question, and has the package in the working directory.
+# Runs a command as a reader would: every prompt is answered with yes, and the package is in the working directory.
 type_on() {
     local host
     for host in $1; do
@@ -40,7 +40,8 @@ follow() {
     printf '%4d s  %s.md, block %s\n' "$SECONDS" "$1" "$2"
 }
 
-# A reader takes some seconds to type the next command. Meanwhile keepalived elects a master, and peers find each other.
+# Retries a command until it succeeds. A reader needs a few seconds to type it, and in that time keepalived elects a master and the peers
+# connect.
 await_command() {
     local status=0
     await "$2 succeeds" attempt "$@" || status=$?

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Takes a pair from HAProxy with keepalived to Weir and back, under traffic and with the commands of the manual. In between it adds a service
-# with a new VIP, replaces the master and restores a backup. It prints every outage, and fails if one exceeds 3 s or if Weir loses a connection.
+# Migrates a pair from HAProxy with keepalived to Weir and back, under traffic and with the manual's commands. In between, the script adds a
+# service with a new VIP, replaces the master and restores a backup. It prints every outage, and fails if an outage exceeds 3 s or if Weir
+# loses a connection.
 #
-#   migration.sh PACKAGE [SUITE]     a package of ./weir package; bookworm or trixie
+#   migration.sh PACKAGE [SUITE]     PACKAGE is built by ./weir package; SUITE is bookworm or trixie
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 PACKAGE=$(readlink -f "$1") SUITE=${2:-bookworm}
@@ -15,7 +16,7 @@ ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$PWD/target/machines/$SUITE} SHARED=$(mktem
 programs=()
 trap 'kill "${programs[@]}" 2>/dev/null || true; clean_up; rm -rf "$SHARED"' EXIT
 
-# The files of a common installation: one listener on the VIP and one on every address, and a master that takes the VIP back.
+# Writes the files of a typical installation: one listener on the VIP, one listener on all addresses, and a master that preempts.
 provision() { # NAME STATE PRIORITY
     in_machine "$1" sh -ec 'echo net.ipv4.ip_nonlocal_bind=1 >/etc/sysctl.d/haproxy.conf; echo 1 >/proc/sys/net/ipv4/ip_nonlocal_bind'
     in_machine "$1" sh -c 'cat >/etc/haproxy/haproxy.cfg' <<'END'
@@ -64,7 +65,7 @@ answers() { answer "$1" | grep -q "$2"; }
 command_for_traffic() { echo "$*" >&"$traffic"; }
 step() { date "+%T  $*"; }
 
-# Lets the clients prove that every connection works at this point.
+# Waits until the clients have verified that every connection still works.
 verify_traffic() {
     command_for_traffic verify "$SHARED/verified"
     await "every connection has been used" rm "$SHARED/verified"

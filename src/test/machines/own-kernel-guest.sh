@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# In the machine of own-kernel.sh: the first node of a pair whose peer is not there yet, between a client and a backend in network
-# namespaces. Its last line is "passed".
+# Runs in the virtual machine of own-kernel.sh. Tests the first node of a pair before its peer exists, between a client and a backend in
+# network namespaces. On success, the last line of output is "passed".
 set -euo pipefail
 export DEBIAN_FRONTEND=noninteractive
 trap 'echo "FAILED: $BASH_COMMAND"; journalctl --no-pager -n 40 -u weir -u keepalived' ERR

@@ -3,7 +3,7 @@
 # Tests the package on a Debian with its own kernel, in qemu. The other machines use this host's kernel, and so do not cover TC without
 # links before 6.6, modules loaded on demand, or Debian's settings. own-kernel-guest.sh has the test steps.
 #
-#   own-kernel.sh PACKAGE [KERNEL [SUITE]]     KERNEL as for src/test/kernels/load-on.sh; 6.1 and bookworm
+#   own-kernel.sh PACKAGE [KERNEL [SUITE]]     KERNEL as for src/test/kernels/load-on.sh; the defaults are 6.1 and bookworm
 set -euo pipefail
 PACKAGE=$(readlink -f "$1") KERNEL=${2:-6.1} SUITE=${3:-bookworm}
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
@@ -28,7 +28,7 @@ make_disk() {
     cp -a "$ROOT_OF_MACHINES/" "$root"
     mkdir -p "$root/lib/modules" "$root/trial"
     cp -a "$kernel/lib/modules/$release" "$root/lib/modules/"
-    # An installed system has kmod, by which the kernel loads its modules.
+    # A normal installation has kmod, which the kernel needs to load modules on demand.
     chroot "$root" apt-get install -y -q --no-install-recommends kmod >/dev/null 2>&1 || die "apt could not install kmod in $SUITE"
     cp "$PACKAGE" "$root/trial/weir.deb"
     later_package "$PACKAGE" "$root/trial/later.deb"

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# The life of the package on one host: install, serve, reload, a bad file, upgrades under traffic that succeed and that fail, a crash,
-# a reboot, remove and purge.
+# Tests the package's life cycle on one host: installation, serving, a reload, an invalid configuration, successful and failed upgrades
+# under traffic, a crash, a reboot, removal and purge.
 #
-#   package.sh PACKAGE [SUITE]     a package of ./weir package; bookworm or trixie
+#   package.sh PACKAGE [SUITE]     PACKAGE is built by ./weir package; SUITE is bookworm or trixie
 # shellcheck disable=SC2016 # the machine's shell expands them
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
@@ -45,7 +45,7 @@ boot web 1 backends
 in_machine web sh -ec "hostname >/var/www/html/index.html
     systemctl start nginx; ip route add default via 10.0.0.254; ip -6 route add default via 2001:db8:1::fe"
 boot lb 251
-# The addresses of this host, also after a reboot.
+# Add this host's addresses with a unit, so that they return after a reboot.
 lb sh -ec 'cat >/etc/systemd/system/addresses.service; systemctl enable --quiet --now addresses' <<-'UNIT'
 	[Unit]
 	Before=network-online.target
@@ -112,7 +112,7 @@ lb systemctl --quiet is-active weir || fail "it does not run after the upgrade"
 downloaded "to the version before and back"
 measure
 
-# The access log at its default path, where earlier versions made a directory.
+# Use the access log's default path, with the logs directory that earlier versions created.
 lb runuser -u weir -- sh -ec 'cd /var/lib/weir; rm logs; mkdir logs; echo earlier >logs/access.log'
 lb sed -i 's,{:enabled false :path "/var/log/weir/access.log"},{:enabled true},' /etc/weir/weir.edn
 download
@@ -132,7 +132,7 @@ await "it serves after a reboot" serves
 say "after a power cut it serves again, also a target whose name has no address now"
 lb sh -ec 'cp /shared/good.edn /etc/weir/weir.edn; systemctl reload weir'
 
-# From here on with another pin path, which the package must make at each boot and find by itself.
+# The remaining steps use a custom pin path. The package must find that path by itself, and create it at each boot.
 lb sh -ec 'systemctl stop weir; weir detach' >/dev/null
 lb sed -i 's,:health-check-enabled,:pin-path "/sys/fs/bpf/weir-other" &,' /etc/weir/weir.edn
 lb systemctl start weir || fail "it does not start with another pin path"

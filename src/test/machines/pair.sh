@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# From two bare hosts to a VIP that survives the death of one, by the scripts of vagrant/.
+# Sets up a pair on two fresh hosts with the scripts in vagrant/, and checks that the VIP survives the failure of one host.
 #
-#   pair.sh [--one-card MODE] PACKAGE [SUITE]     a package of ./weir package; bookworm or trixie
+#   pair.sh [--one-card MODE] PACKAGE [SUITE]     PACKAGE is built by ./weir package; SUITE is bookworm or trixie
 #
 # With --one-card all machines are on one switch, the backends have no route through the pair, and MODE is full-nat or dsr.
 set -euo pipefail
@@ -83,7 +83,7 @@ say "served after the death: $(serves)"
 [[ $one_card ]] || await "the new VIPs have moved too" serves_second
 downloaded "$active died"
 
-# The dead host comes back as the backup, which has no VIP and so may remove the package.
+# The failed host returns as the backup. It has no VIP, so removing the package is allowed.
 role_is() { in_machine "$active" journalctl -q -u keepalived -o cat | grep '(clients) Entering' | tail -n 1 | grep -q "$1"; }
 ip -n "$SWITCH" link set "$active-clients" up
 [[ $one_card ]] || ip -n "$SWITCH" link set "$active-backends" up

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# How long the package's node takes from its start until it forwards and until it is ready, and its resident memory then. The package
-# is only unpacked, and the node has a network, a /run and a BPF file system of its own.
+# Measures how long the packaged node takes from its start until it forwards and until it is ready, and its resident memory at that point.
+# The package is only unpacked, not installed. The node gets its own network namespace, /run and BPF file system.
 #
-#   start.sh PACKAGE [ROUNDS]      a package of ./weir package; 5 rounds
+#   start.sh PACKAGE [ROUNDS]      PACKAGE is built by ./weir package; the default is 5 rounds
 set -euo pipefail
 [[ -r ${1:-} && ${2:-5} =~ ^[1-9][0-9]*$ ]] || { echo "usage: start.sh PACKAGE [ROUNDS]" >&2; exit 2; }
 [[ -n ${WEIR_IS_HIDDEN:-} ]] || WEIR_IS_HIDDEN=true exec unshare --net --mount "$0" "$@"

@@ -61,7 +61,7 @@ class Clients:
             self.unreported_outages.setdefault(service, []).append((began, now))
 
     def report(self):
-        """Prints outages that overlap as one line, with the longest pause that one client had."""
+        """Prints overlapping outages as one line, with the longest pause of any client."""
         for service, pauses in self.unreported_outages.items():
             outages = []
             for began, ended in sorted(pauses):

@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Upgrades both load balancers of a pair, the active one last, under many open connections and new ones. Checks every byte, and fails if a
-# connection is lost. It needs the compiled tests, which ./weir bench --help builds.
+# Upgrades both load balancers of a pair, the active one last, while many connections are open and new ones arrive. Checks every byte, and
+# fails if a connection is lost. The script needs the compiled tests, which ./weir bench --help builds.
 #
-#   upgrade.sh PACKAGE [SUITE]     CONNECTIONS=10000 and RATE=1000 (new ones a second) can be set. The pair begins with the package
-#                                  EARLIER, as one with other tables; without it, with the same files under a lower version
+#   upgrade.sh PACKAGE [SUITE]
+#
+# Environment: CONNECTIONS (default: 10000), RATE (new connections per second, default: 1000) and EARLIER. EARLIER is the package to
+# upgrade from, for example one with another table layout. The default is a package with the same files and a lower version.
 # shellcheck disable=SC2016 # the machine's shell expands them
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
@@ -17,9 +19,9 @@ JAVA_HOME=${JAVA_HOME:-$(compgen -G '/usr/lib/jvm/*25*' | head -n 1)}
 SERVER=
 trap '[[ -z $SERVER ]] || kill "$SERVER" || true; clean_up; rm -rf "$SHARED"' EXIT
 
-# Runs a program of the failover rig in a network namespace. It replaces the calling shell, which runs in the background. It has a higher
-# priority than the machines, because a starved client would count answered handshakes as refused. With autogroup scheduling, only the
-# session's niceness counts.
+# Runs a program of the failover rig in a network namespace. The program replaces the calling shell, which runs in the background. It gets a
+# higher priority than the machines, because a client without CPU time would count answered handshakes as refused. With autogroup
+# scheduling, only the session's niceness has an effect.
 program() {
     exec setsid nice -n -10 sh -c '[ ! -e /proc/self/autogroup ] || echo -10 >/proc/self/autogroup; exec "$@"' - \
         nsenter --net="/run/netns/$PREFIX-$1" "$JAVA_HOME/bin/java" -Xmx512m -cp "$CLASSES" "io.weir.failover.$2" "${@:3}"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Installs Weir's artifact with Maven alone, and runs a program elsewhere that depends on it, in a network namespace. Needs root and a
-# JDK 25 in JAVA_HOME.
+# Installs Weir's Maven artifact without the launcher. Then runs a separate program that depends on the artifact, in a network namespace.
+# Needs root and a JDK 25 in JAVA_HOME.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 weir=$here/../../..

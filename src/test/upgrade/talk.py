@@ -1,6 +1,6 @@
-"""Talks over held connections and opens new ones: talk.py ADDRESS PORT SECONDS.
+"""Exchanges messages over long-lived connections, and opens new connections: talk.py ADDRESS PORT SECONDS.
 
-It ends SECONDS after SIGUSR1, so it outlasts whatever came before the signal. Exits with 1 if a connection was lost or refused.
+Runs until SECONDS after SIGUSR1, so the traffic covers every step before the signal. Exits with 1 if a connection was lost or refused.
 """
 
 import math
@@ -33,7 +33,7 @@ def main(address, port, seconds):
         end = time.monotonic() + float(seconds)
 
     signal.signal(signal.SIGUSR1, wind_up)
-    signal.alarm(LONGEST_SECONDS)  # whoever was to send SIGUSR1 may have been killed
+    signal.alarm(LONGEST_SECONDS)  # the process that should send SIGUSR1 may have been killed
     service = (address, int(port))
     held = [socket.create_connection(service, timeout=10) for _ in range(HELD)]
     print("connected", flush=True)

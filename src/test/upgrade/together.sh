@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Runs a node of an earlier revision and a node of this one in one cluster: together.sh REVISION. Established connections move from one node
 # to the other and back. Fails if a connection is lost. Needs root, git, openssl and python3.
-# If the earlier revision does not know full NAT, it must not receive such connections, and they must count as unprotected.
+# If the earlier revision does not support full NAT, it must not receive full-NAT connections, and they must count as unprotected.
 set -euo pipefail
 
 revision=${1:?"say which revision the other node has, such as a tag"}
@@ -11,7 +11,7 @@ new=$(cd "$here/../../.." && pwd)
 old=$new/target/upgrade/$revision
 work=$(mktemp -d)
 processes=()
-# shellcheck disable=SC2317 # what await calls uses it
+# shellcheck disable=SC2317 # used by functions that await calls
 in_host() { nsenter --net="/run/netns/weirmix-$1" "${@:2}"; }
 
 # shellcheck disable=SC2317 # it is called by the trap
@@ -70,7 +70,7 @@ plug old back servers 10.77.2.1
 plug new back servers 10.77.2.2
 plug server eth0 servers 10.77.2.9
 
-# All packets of both directions go through this node from now on.
+# Routes all packets of both directions through the given node.
 lead() {
 	local router=192.0.2.1 gateway=10.77.2.1
 	[[ $1 == old ]] || router=192.0.2.2 gateway=10.77.2.2
@@ -129,7 +129,7 @@ replicated() {
 	held old && in_host new curl -s http://127.0.0.1:9090/metrics | awk '$1 == "lb_unprotected_connections" && $2 == 0 { found = 1 } END { exit !found }'
 }
 await "connections in full NAT are $expected" "$expected"
-kill -USR1 "$talk" || true # if it has failed, its log says why
+kill -USR1 "$talk" || true # if the client has already failed, its log has the reason
 status=0
 wait "$talk" || status=$?
 cat "$work/talk.log"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Upgrades a node under traffic: upgrade.sh REVISION runs that revision of this repository, kills it, and starts this one over its
-# pins. Fails if a connection is lost or miscounted. Needs root, git and python3; takes three minutes, most of them to build the revision.
+# Upgrades a node under traffic. upgrade.sh REVISION runs that revision of this repository, kills it, and starts the current version on its
+# pinned maps. Fails if a connection is lost or miscounted. Needs root, git and python3. Takes three minutes, mostly to build the revision.
 set -euo pipefail
 
 revision=${1:?"say which revision to upgrade from, such as a tag"}
@@ -12,8 +12,8 @@ pins=/sys/fs/bpf/weirupgrade
 work=$(mktemp -d)
 processes=()
 
-# 'ip netns exec' would mount another /sys, without the BPF file system. This is not a function, because a background process must be
-# nsenter itself so that it can be killed.
+# Use nsenter, because 'ip netns exec' would mount another /sys without the BPF file system. This is not a function, because the background
+# process must be nsenter itself so that it can be killed.
 client=(nsenter --net=/run/netns/weirup-client)
 lb=(nsenter --net=/run/netns/weirup-lb)
 server=(nsenter --net=/run/netns/weirup-server)
@@ -104,7 +104,7 @@ processes+=($!)
 await "ready:" "$work/new.log"
 grep -o "adopted .*" "$work/new.log"
 await_open 20 # the connections that talk.py keeps open
-kill -USR1 "$talk" || true # if it has failed, its log says why
+kill -USR1 "$talk" || true # if the client has already failed, its log has the reason
 status=0
 wait "$talk" || status=$?
 cat "$work/talk.log"

@@ -2,25 +2,25 @@
 # shellcheck shell=bash
 # Typical NIC arrangements, one per row: a name, a description, and the differences from two plain NICs. Sourced by cards.sh.
 #
-#   clients=DEVICE backends=DEVICE   what the load balancer has towards them: a card, or vlan:, bond:, bridge: or macvlan: on
-#                                    top of one (a bond has two: bond:CARD+CARD). Cards are those of CARDS
-#   listen=DEVICE                    where weir listens, when it is not what clients come by
-#   beside=CARD                      one more card on which the same listeners listen
-#   return=CARD                      answers to clients leave by this card, on which nobody listens
-#   wire=finished                    the clients' packets come as from another machine: checksums finished, segments apart (default)
-#       =merged                      … and the host's own card merges segments before the guest gets them
-#       =unfinished                  … from a guest of the same host, which leaves checksums and segments to whoever needs them
-#   clients-mtu=N backends-mtu=N     1500
+#   clients=DEVICE backends=DEVICE   the load balancer's device on that side: a NIC from CARDS, or vlan:, bond:, bridge: or
+#                                    macvlan: on top of a NIC (a bond has two: bond:CARD+CARD)
+#   listen=DEVICE                    the device on which Weir listens, if it is not the clients' device
+#   beside=CARD                      an additional NIC with the same listeners
+#   return=CARD                      replies to clients leave through this NIC, which has no listener
+#   wire=finished                    client packets arrive as from another machine: with full checksums, and segmented (default)
+#       =merged                      the same, but the host's NIC merges segments before the guest receives them
+#       =unfinished                  client packets arrive as from a guest on the same host: with partial checksums, and unsegmented
+#   clients-mtu=N backends-mtu=N     the default is 1500
 #   address=any                      the listener has no :address
-#   target=link-local                IPv6 only
-#   forward=drop                     the load balancer's firewall forwards nothing
+#   target=link-local                the target has a link-local address (IPv6 only)
+#   forward=drop                     the load balancer's firewall drops all forwarded packets
 #   mode=full-nat                    the proxies' :mode
-#   name=NAME                        the listeners have an SNI route, and clients begin with a hello for it
-#   expect=silence                   the clients' frames are for another host, and flooded to a promiscuous card: no answer is right
-#         =routing                   the clients ask the backend itself, on the listener's port: weir must leave them alone
+#   name=NAME                        the listeners have an SNI route for NAME, and clients begin with a ClientHello for it
+#   expect=silence                   client frames for another host are flooded to a promiscuous NIC, and must get no reply
+#         =routing                   clients connect directly to the backend on the listener's port, and Weir must not interfere
 
-# The load balancer's cards: a name here and in the guest, and the device as qemu calls it. Those that end in 2 or 3 are like 1.
-# shellcheck disable=SC2034,SC2054 # for lab.sh; the commas are qemu's
+# Maps the name of each load balancer NIC, also used in the guest, to its qemu device. NICs ending in 2 or 3 are the same model as NIC 1.
+# shellcheck disable=SC2034,SC2054 # used by lab.sh; the commas are qemu syntax
 CARDS=(
     virtio1=virtio-net-pci virtio2=virtio-net-pci virtio3=virtio-net-pci
     queues1=virtio-net-pci,mq=on,vectors=10 queues2=virtio-net-pci,mq=on,vectors=10 # a queue for each processor
@@ -33,7 +33,7 @@ ARRANGEMENTS=()
 declare -A SENTENCES OPTIONS
 arrangement() { # NAME SENTENCE OPTION...
     ARRANGEMENTS+=("$1")
-    # shellcheck disable=SC2034 # for the others
+    # shellcheck disable=SC2034 # used by the other scripts
     SENTENCES[$1]=$2 OPTIONS[$1]="${*:3}"
 }
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# The load balancer's side of the lab, in the guest: creates devices on the NICs and runs weir on them. Reads one command per line from
-# lab.sh, and answers each with its output and a last line "end-of-command STATUS".
+# Runs in the guest, which is the lab's load balancer: creates devices on the NICs and runs Weir on them. Reads one command per line from
+# lab.sh, and replies with the command's output, followed by the line "end-of-command STATUS".
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8
 # shellcheck source=/dev/null
 source /run/weir-lab # CARDS, WEIR (the checkout) and JAVA_HOME, from lab.sh
@@ -22,11 +22,11 @@ name_cards() {
         ip link set "${path##*/}" name "$card"
     done
     ip link set lo up
-    ip link add name idle type dummy # where weir listens between two arrangements
+    ip link add name idle type dummy # Weir listens on this device between two arrangements
     ip link set idle up
 }
 
-# Removes what an arrangement left: every device except the NICs, and all addresses.
+# Cleans up after an arrangement: removes all addresses, and every device except the NICs.
 clear_devices() {
     local path card
     nft flush ruleset
@@ -69,7 +69,7 @@ make_device() {
     ip link set "$DEVICE" mtu "$2" up
 }
 
-# arrange OPTION=VALUE...: all that arrangements.sh says, none left out
+# arrange OPTION=VALUE...: sets up an arrangement. The caller must pass every option that arrangements.sh describes.
 arrange() {
     local -A O
     local option TARGET=fd00::2 LISTENERS
@@ -77,7 +77,7 @@ arrange() {
         O[${option%%=*}]=${option#*=}
     done
     clear_devices
-    # Without arp_ignore a macvlan's card answers for it, and takes its packets.
+    # Without arp_ignore, the parent NIC of a macvlan answers ARP requests for the macvlan's address and receives its packets.
     sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1 net.ipv4.conf.all.arp_ignore=1 \
         net.ipv6.conf.default.accept_dad=0 net.ipv6.conf.all.accept_dad=0
     make_device "${O[backends]}" "${O[backends-mtu]}"
@@ -108,7 +108,7 @@ return_by() { # CARD
     ip -6 route replace 2001:db8:ffff::/64 via 2001:db8:3::2
 }
 
-# As on a host with containers, or one that is no router.
+# Drops all forwarded packets, like the firewall of a container host or of a host that is not a router.
 forward_nothing() { nft 'add table inet lab; add chain inet lab forward { type filter hook forward priority 0; policy drop; }'; }
 
 give_addresses() { # NETWORK4 NETWORK6 FAR-NETWORK4 FAR-NETWORK6
@@ -150,8 +150,8 @@ java_program() {
     exec "$JAVA_HOME/bin/java" "${options[@]}" -XX:SharedArchiveFile="$WEIR/target/weir.jsa" -Xlog:aot=off -Xlog:cds=off io.weir.Main "$@"
 }
 
-# Configures weir and waits until it forwards. Prints each interface's attach mode, or the reason for a refusal (status 1). One process
-# serves all arrangements through reloads, because an emulated start takes a minute.
+# Configures Weir and waits until it forwards. Prints each interface's attach mode, or prints why Weir refused and returns 1. One Weir
+# process is reloaded for all arrangements, because a start takes a minute under emulation.
 balance() { # MODE [FILE-OF-PROXIES]
     local answer deadline=$((SECONDS + 180))
     echo "{:proxies [$(<"${2:-$PROXIES}")] :settings {:xdp-mode :$1 :on-stop :detach :admin-api {:enabled true}}}" >"$CONFIG"
@@ -189,18 +189,18 @@ await_ready() {
     return 1
 }
 
-# Takes the data path off the arrangement's devices.
+# Detaches the data path from the arrangement's devices.
 rest() {
     local LISTENERS=(idle)
     proxy idle '' 80 10.0.0.2 >/run/idle.edn
     balance tc /run/idle.edn >/dev/null
 }
 
-# Switches the clients' packets to one of the benchmark's contenders. Packets still in flight from the previous one must not reach
-# conntrack: a connection tracked without NAT blocks the translation of its port for half a minute.
+# Switches the clients' packets to one of the benchmarked forwarding methods. Packets still in flight from the previous method must not
+# reach conntrack: a connection that is tracked without NAT blocks the translation of its port for half a minute.
 carry_by() { # native, tc, nftables, routing, or for direct server return dsr or ipvs
     ipvsadm --clear
-    sysctl -qw net.ipv4.conf.all.accept_local=1 # direct answers have the VIP as their source, and this is their router
+    sysctl -qw net.ipv4.conf.all.accept_local=1 # DSR replies have the VIP as their source, and pass through this host
     case $1 in
         dsr)
             sed 's/:mode :nat/:mode :dsr/; s/:port 80}/:port 8080}/; 2q' "$PROXIES" >/run/direct.edn
@@ -220,8 +220,8 @@ carry_by() { # native, tc, nftables, routing, or for direct server return dsr or
     nft flush ruleset
 }
 
-# Prints the packets per second that left a NIC, and the CPU nanoseconds per packet. This measures only the kernel: weir's process is
-# suspended.
+# Prints the packets per second that a NIC sent, and the CPU nanoseconds per packet. The Weir process is suspended, so that only the kernel
+# is measured.
 carried() { # SECONDS CARD
     local from to
     kill -STOP "$(</run/weir.pid)"
@@ -235,14 +235,14 @@ carried() { # SECONDS CARD
         <<<"$from"$'\n'"$to"
 }
 
-# Prints the packets so far, the uptime in seconds, and the idle seconds.
+# Prints the number of packets that a NIC has sent, the uptime in seconds, and the idle seconds.
 sample() { # CARD
     local up idle
     read -r up idle </proc/uptime
     echo "$(<"/sys/class/net/$1/statistics/tx_packets") $up $idle"
 }
 
-# What the data path counted so far, a reason a line: REASON VERDICT PACKETS
+# Prints the data path's counters, one per line: REASON VERDICT PACKETS
 reasons() {
     curl -s "$API/api/v1/status" | grep -oE '"verdict":"[a-z_]*","reason":"[a-z_]*","packets":[0-9]*' |
         sed -E 's/"verdict":"([^"]*)","reason":"([^"]*)","packets":/\2 \1 /' | sort

@@ -11,7 +11,7 @@ ROOT=$(cd "$HERE/../../../.." && pwd)
 TARGET=$ROOT/target
 LAB=$1 KERNEL=$2 BYTES=$3 MODES=$4
 shift 4
-GUEST_SECONDS=${GUEST_SECONDS:-600} # where instructions are counted, a start of weir takes three minutes
+GUEST_SECONDS=${GUEST_SECONDS:-600} # when qemu counts instructions, Weir takes three minutes to start
 say() { echo "cards: $*" >&2; }
 die() {
     say "$*"
@@ -41,8 +41,8 @@ build_initramfs() {
     pack_initramfs "$root" >"$LAB/initramfs"
 }
 
-# Always emulate: that works everywhere, and only the resulting packets matter. For rate measurements, the guest's clock counts
-# instructions, so it does not depend on this machine's load.
+# Always use emulation: it works on every host, and only the resulting packets matter. For rate measurements, the guest's clock counts
+# instructions, so the result does not depend on this machine's load.
 boot() {
     local devices=() number card device more processors=(-accel "tcg,thread=multi" -smp 2)
     [[ $MODES != rates ]] || processors=(-accel "tcg,thread=single" -icount shift=2 -smp 1)
@@ -113,8 +113,8 @@ start_servers() {
     done
 }
 
-# The cells of a family: what a near client sees, then whether a path with a small MTU carries both directions.
-ask() { # FAMILY backend|vip: whom
+# Prints the result cells for one address family: first those of the near client, then whether a small-MTU path works in both directions.
+ask() { # FAMILY backend|vip (the destination)
     local near=10.0.0.2 far=10.9.9.2 near_port=8080 far_port=8080 vip=192.0.2.80
     [[ $1 == 4 ]] || near=fd00::2 far=fd00:ffff::2 vip=2001:db8::80
     [[ $2 == backend ]] || near=$vip far=$vip near_port=80 far_port=81
@@ -133,7 +133,7 @@ client() { on "$1" "$JAVA_HOME/bin/java" -Dname="${O[name]}" -cp "$LAB/classes" 
 
 row() { (IFS=$'\t' && echo "$*"); }
 
-routing() { # ARRANGEMENT: the control. Whatever is wrong here is the lab's fault
+routing() { # ARRANGEMENT. The control run without Weir; a failure here is a fault of the lab
     local family
     for family in 4 6; do
         row "$1" routing "$family" "" "$(ask "$family" backend)" "" >&"$ROWS"

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Measures how many packets per second the guest forwards between two NICs, and the CPU time for each. The load is more small UDP packets,
-# of many flows, than the guest can forward. Sourced by lab.sh. Prints: CONTENDER PACKETS-A-SECOND PROCESSOR-NANOSECONDS-A-PACKET
+# Measures how many packets per second the guest forwards between two NICs, and the CPU time per packet. The guest is flooded with small UDP
+# packets of many flows, faster than it can forward them. Sourced by lab.sh. Prints: CONTENDER PACKETS-PER-SECOND CPU-NANOSECONDS-PER-PACKET
 
 ROUNDS=${ROUNDS:-5}
 FLOWS=1000
-FLOOD_BYTES=18 # 60 with all headers
+FLOOD_BYTES=18 # 60 bytes with all headers
 FIRST_PORT=10000
 
 measure_rates() {
@@ -20,7 +20,7 @@ measure_rates() {
     done
 }
 
-# Measures established flows: each has had a request and a reply before.
+# Measures established flows: each flow has already carried a request and a reply.
 measure_rate() { # CONTENDER FIRST-PORT
     local address=192.0.2.80 port=80 flood tries
     [[ $1 != routing ]] || address=10.0.0.2 port=8080

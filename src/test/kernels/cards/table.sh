@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# Prints the lab's rows as a table as they come, and judges them. Sourced by cards.sh.
+# Prints the lab's result rows as a table as they arrive, and decides whether each row passes. Sourced by cards.sh.
 #
 # A row is ARRANGEMENT MODE FAMILIES ATTACHED SMALL DOWN UP DATAGRAM PATH COUNTED, separated by tabs. ATTACHED is "INTERFACE MODE,…",
 # or "refused", with the reason in COUNTED.
 
 CHECKS=(small down up '4 kB' MTU)
 
-# Returns 1 when a row of weir's is wrong, 2 when one without weir is, or there was none.
+# Returns 1 if a row with Weir fails. Returns 2 if a row without Weir fails, or if there are no rows.
 print_table() {
     local line row last='' right=0 refused=0 wrong=0 lab=0
     while IFS= read -r line; do

@@ -1,17 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# The machines around the load balancer, as network namespaces, and the wires between: each a bridge with the taps of the
-# load balancer's cards. Sourced by lab.sh, in whose own network namespace the wires are.
+# Creates the hosts around the load balancer as network namespaces, and the wires between them. A wire is a bridge with the tap devices of
+# the load balancer's NICs. Sourced by lab.sh; the wires are in that script's network namespace.
 #
 #   clients-far ── clients ──wire── load balancer ──wire── backends ── backends-far
 #
 #   clients       192.0.2.2     2001:db8::2         the load balancer is .1 and ::1, its VIP .80 and ::80
 #   backends      10.0.0.2      fd00::2             the load balancer is .1 and ::1
-#   clients-far   198.51.100.2  2001:db8:ffff::2    behind the clients' router, whose link takes packets of 1,400 bytes
-#   backends-far  10.9.9.2      fd00:ffff::2        behind the backends' router, likewise
+#   clients-far   198.51.100.2  2001:db8:ffff::2    routed through clients, over a link with an MTU of 1,400 bytes
+#   backends-far  10.9.9.2      fd00:ffff::2        routed through backends, over a link with the same MTU
 #
-# A tap passes the guest's partial checksums to the receiver, which then accepts any checksum. So the wire's end has no offloads: the kernel
-# completes the checksums on the way, and the receiver verifies them as it would between machines.
+# A tap device passes the guest's partial checksums to the receiver, which then accepts any checksum. To prevent that, offloads are off at
+# the end of the wire. The kernel then completes the checksums, and the receiver verifies them as it would between real machines.
 
 SIDES=(clients backends)
 HOSTS=(clients clients-far backends backends-far)
@@ -19,7 +19,7 @@ SMALL_MTU=1400
 
 on() { ip netns exec "$@"; } # HOST COMMAND...
 
-# lay_wires, with the arrangement's options in O and the cards of each side in CARDS_OF
+# Creates the wires. Expects the arrangement's options in O, and the NICs of each side in CARDS_OF.
 lay_wires() {
     local host side card
     for host in "${HOSTS[@]}"; do
@@ -87,7 +87,7 @@ forget_paths() {
     done
 }
 
-# Where clients and backends are behind one card, they share its wire.
+# Prints the wire of a side. If clients and backends use the same NIC, they share one wire.
 wire_of() {
     if [[ ${CARDS_OF[$1]} == "${CARDS_OF[clients]}" ]]; then
         echo w-clients
@@ -96,7 +96,7 @@ wire_of() {
     fi
 }
 
-# Joins a host with its side's wire.
+# Connects a host to the wire of its side.
 plug_in() {
     local side=$1 mtu=$2
     ip link add name "e-$side" mtu "$mtu" type veth peer name card mtu "$mtu" netns "$side"
@@ -116,7 +116,7 @@ plug_in() {
     ip -n "$side" link set card up
 }
 
-# Addresses and routes of a host and of the one behind it.
+# Configures the addresses and routes of a host and of the far host behind it.
 give_host() { # HOST NETWORK4 NETWORK6 FAR-NETWORK4 FAR-NETWORK6
     local host=$1 far=$1-far
     ip -n "$host" address add "$2.2/24" dev card
@@ -138,7 +138,7 @@ give_host() { # HOST NETWORK4 NETWORK6 FAR-NETWORK4 FAR-NETWORK6
     ip -n "$far" -6 route add default via "$5:1"
 }
 
-# How many packets with a wrong checksum came to the hosts so far.
+# Prints how many packets with a wrong checksum the hosts have received.
 wrong_checksums() {
     local host
     for host in "${HOSTS[@]}"; do
