@@ -8,8 +8,8 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Weir does not answer on {{ $labels.instance }}"
-          description: "The data path forwards on without it, but targets are not checked. journalctl -u weir says why."
+          summary: "Weir does not respond on {{ $labels.instance }}"
+          description: "The data path keeps forwarding, but targets are not health-checked. See journalctl -u weir for the cause."
 
       - alert: WeirAllTargetsFailed
         expr: max by (instance, proxy_name) (lb_backend_health) == 0
@@ -17,7 +17,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No target of {{ $labels.proxy_name }} is healthy"
-          description: "weir health {{ $labels.proxy_name }} shows what the checks say."
+          description: "weir health {{ $labels.proxy_name }} shows the results of the health checks."
 
       - alert: WeirTargetFailed
         expr: lb_backend_health == 0
@@ -25,46 +25,46 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.target_ip }}:{{ $labels.target_port }} of {{ $labels.proxy_name }} is unhealthy"
-          description: "It gets no new connections. weir health {{ $labels.proxy_name }} says why."
+          description: "The target gets no new connections. See weir health {{ $labels.proxy_name }} for the cause."
 
       - alert: WeirCircuitOpen
         expr: lb_circuit_breaker_state == 2
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.target_ip }}:{{ $labels.target_port }} of {{ $labels.proxy_name }} is cut off"
-          description: "Too many of its connections failed. weir status shows the circuit."
+          summary: "The circuit breaker of {{ $labels.target_ip }}:{{ $labels.target_port }} in {{ $labels.proxy_name }} is open"
+          description: "Too many connections to the target failed. weir status shows the circuit breaker's state."
 
       - alert: WeirNameUnresolved
         expr: lb_dns_resolution_status == 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.hostname }} has no address"
-          description: "Its last addresses are used until a DNS server knows it again."
+          summary: "{{ $labels.hostname }} does not resolve"
+          description: "The last known addresses are used until the name resolves again."
 
       - alert: WeirTableNearlyFull
         expr: lb_table_entries{table="flows"} / lb_table_capacity{table="flows"} > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has room for few more connections"
-          description: "Set :max-connections higher and restart; connections live through it."
+          summary: "The connection table of {{ $labels.instance }} is nearly full"
+          description: "Raise :max-connections and restart Weir. Connections survive the restart."
 
       - alert: WeirTableFull
         expr: rate(lb_verdicts_total{reason=~"table_full|no_room"}[5m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "The connection table of {{ $labels.instance }} is full"
-          description: "New connections give way to others, or are refused. Set :max-connections higher and restart."
+          description: "New connections can be evicted or refused. Raise :max-connections and restart Weir."
 
       - alert: WeirReloadFailed
         expr: lb_config_last_reload_successful == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refused its configuration"
-          description: "The one before stays in force. weir check says what is wrong."
+          summary: "{{ $labels.instance }} failed to reload its configuration"
+          description: "The previous configuration stays active. weir check shows the error."
 
       - alert: WeirNotAttached
         expr: sum by (instance, interface) (lb_xdp_mode) == 0
@@ -72,7 +72,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Weir is not attached to {{ $labels.interface }} on {{ $labels.instance }}"
-          description: "What comes in there is not balanced. weir status says why."
+          description: "Traffic that arrives on this interface is not balanced. See weir status for the cause."
 
       - alert: WeirNoMaster
         expr: sum by (exported_instance) (lb_vip_role{role="master"}) == 0
@@ -80,7 +80,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No node has the VIPs of {{ $labels.exported_instance }}"
-          description: "journalctl -u keepalived on the nodes says why."
+          description: "See journalctl -u keepalived on the nodes for the cause."
 
       - alert: WeirTwoMasters
         expr: sum by (exported_instance) (lb_vip_role{role="master"}) > 1
@@ -88,7 +88,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Several nodes have the VIPs of {{ $labels.exported_instance }}"
-          description: "VRRP (IP protocol 112) does not pass between them."
+          description: "VRRP (IP protocol 112) does not pass between the nodes."
 
       - alert: WeirPeerMissing
         expr: >-
@@ -97,54 +97,54 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} misses {{ $value }} of its peers"
-          description: "weir status and weir cluster nodes name them."
+          summary: "{{ $labels.instance }} is missing {{ $value }} of its peers"
+          description: "weir status and weir cluster nodes list the missing peers."
 
       - alert: WeirNotInSync
         expr: lb_cluster_in_sync == 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not know all that its peers know"
-          description: "weir cluster says what it waits for."
+          summary: "{{ $labels.instance }} is not in sync with its peers"
+          description: "weir cluster shows what the node is waiting for."
 
       - alert: WeirConnectionsUnprotected
         expr: lb_unprotected_connections > 100
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} connections would die with {{ $labels.instance }}"
-          description: "No peer holds them. weir cluster says how late peers are."
+          summary: "{{ $value }} connections would be lost if {{ $labels.instance }} failed"
+          description: "These connections are not replicated to any peer. weir cluster shows the replication lag."
 
       - alert: WeirPeerRefused
         expr: increase(lb_cluster_refused_total[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} refused a peer: {{ $labels.reason }}"
-          description: "The manual's page on high availability says what each reason means."
+          description: "The manual's page on high availability explains each reason."
 
       - alert: WeirEventsLost
         expr: increase(lb_events_lost_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} lost events of connections"
-          description: "The access log lacks lines, and peers learn of connections later."
+          summary: "{{ $labels.instance }} lost connection events"
+          description: "Lines are missing from the access log, and connections are replicated late."
 
       - alert: WeirVipMissing
         expr: lb_outages{kind="vip_missing"} > 0
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} lacks a VIP"
-          description: "Clients do not reach it. weir status names it, and says what to do."
+          summary: "A VIP is missing on {{ $labels.instance }}"
+          description: "Clients cannot reach the VIP. weir status shows the VIP and how to fix the problem."
 
       - alert: WeirNoTarget
         expr: lb_outages{kind="no_target"} > 0 unless on (instance) max by (instance, proxy_name) (lb_backend_health) == 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has a group without a target"
-          description: "All of its targets have failed, are cut off or are drained. weir status names it."
+          summary: "{{ $labels.instance }} has a target group without an available target"
+          description: "Every target of the group is unhealthy, is drained or has an open circuit breaker. weir status shows the group."
 
       - alert: WeirSourcePortsNearlyOut
         expr: >
@@ -168,14 +168,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The kernel of {{ $labels.instance }} refuses the program for SNI routes"
-          description: "Proxies with SNI routes accept no connection. weir status names them, and says what to do."
+          description: "Proxies with SNI routes accept no connections. weir status shows these proxies and how to fix the problem."
 
       - alert: WeirForwardingOff
         expr: lb_outages{kind="forwarding_off"} > 0
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: "Forwarding is switched off on {{ $labels.instance }}"
+          summary: "IP forwarding is disabled on {{ $labels.instance }}"
           description: "weir status names the kernel setting."
 
       - alert: WeirTrafficOnBackup
@@ -184,15 +184,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The backup {{ $labels.instance }} carries traffic of a VIP"
-          description: "That traffic would stop with it. weir doctor checks keepalived's announcements."
+          description: "That traffic would stop if the backup failed. weir doctor checks keepalived's announcements."
 
       - alert: WeirBgpDown
         expr: lb_outages{kind="bgp_down"} > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "A router is not told of the VIPs of {{ $labels.instance }}"
-          description: "The other nodes carry its share. weir status says why."
+          summary: "{{ $labels.instance }} does not announce its VIPs to a BGP router"
+          description: "The other nodes carry this node's share of the traffic. See weir status for the cause."
 
       - alert: WeirStandby
         expr: lb_outages{kind="standby"} > 0
@@ -200,38 +200,38 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is still in standby"
-          description: "It protects no other node until weir standby --off."
+          description: "The node cannot take over from another node until you run weir standby --off."
 
       - alert: WeirConfigDiffers
         expr: lb_outages{kind="config_differs"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} serves something else than a peer"
-          description: "A failover would change the service. weir cluster diff says where."
+          summary: "The configuration of {{ $labels.instance }} differs from a peer's"
+          description: "A failover would change the service. weir cluster diff shows the differences."
 
       - alert: WeirConfigUnsaved
         expr: lb_outages{kind="config_unsaved"} > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has changes that are not in its file"
-          description: "The next reload or start undoes them. weir cluster diff says which."
+          summary: "{{ $labels.instance }} has changes that are not saved in its configuration file"
+          description: "The next reload or restart discards the changes. weir cluster diff shows them."
 
       - alert: WeirRevisionRefused
         expr: lb_outages{kind="revision_refused"} > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot take the newest revision"
-          description: "It serves an earlier one. weir status says why."
+          summary: "{{ $labels.instance }} cannot apply the newest revision"
+          description: "The node runs an earlier revision. See weir status for the cause."
 
       - alert: WeirRevisionFork
         expr: lb_outages{kind="revision_fork"} > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has a change that a split has left aside"
+          summary: "{{ $labels.instance }} has a change that was set aside after a cluster split"
           description: "See weir history, then run weir confirm or weir rollback."
 
       - alert: WeirRevisionUnconfirmed
@@ -239,24 +239,24 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} runs a revision that will take itself back"
-          description: "weir confirm keeps it."
+          summary: "{{ $labels.instance }} runs an unconfirmed revision that will be rolled back automatically"
+          description: "Run weir confirm to keep the revision."
 
       - alert: WeirRoleUnknown
         expr: lb_outages{kind="role_unknown"} > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not hear keepalived"
-          description: "The alerts on masters and VIPs are blind meanwhile. weir status says why."
+          summary: "{{ $labels.instance }} receives no VRRP state from keepalived"
+          description: "Until this is fixed, the alerts on masters and VIPs do not work. See weir status for the cause."
 
       - alert: WeirHealthDisputed
         expr: lb_outages{kind="health_disputed"} > 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} and a peer disagree about a target"
-          description: "One of them may not reach it after a failover. weir status names both."
+          summary: "{{ $labels.instance }} and a peer disagree about a target's health"
+          description: "One of the nodes may be unable to reach the target after a failover. weir status shows the peer and the target."
 
       - alert: WeirStateNotStored
         expr: lb_outages{kind="state_not_stored"} > 0
@@ -264,11 +264,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot store its state"
-          description: "A restart would undo drains and forced health. weir status says why."
+          description: "A restart would undo drains and forced health states. See weir status for the cause."
 
       - alert: WeirAccessLogLoss
         expr: lb_outages{kind="access_log_loss"} > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} loses lines of its access log"
-          description: "The disk is full or too slow. weir status says which."
+          summary: "{{ $labels.instance }} is dropping access log lines"
+          description: "The disk is full or too slow. See weir status for the cause."

@@ -117,7 +117,7 @@ make_jar() {
 train() {
     rm -f "$TARGET"/weir{.jsa,.aot,-verbs.aot} # the .aot files are from earlier launchers
     if ! record_classes "$JAVA_HOME" "$(runtime_class_path)"; then
-        say "the node will start slower, because its training failed: see $TARGET/training.log"
+        say "the node will start slower, because the training run for its class archive failed: see $TARGET/training.log"
     elif dump_archive "$JAVA_HOME" "$(runtime_class_path)" "$TARGET/archive.classes" "$TARGET/weir.jsa.new" -XX:+AOTClassLinking; then
         mv -f "$TARGET"/weir.jsa{.new,}
     else

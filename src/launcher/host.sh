@@ -212,8 +212,8 @@ mount_bpffs() {
     if mount -t bpf bpf /sys/fs/bpf 2>/dev/null; then
         say "mounted bpffs at /sys/fs/bpf"
         if [[ $(readlink /proc/self/ns/mnt) != $(readlink /proc/1/ns/mnt) ]]; then
-            say "what is pinned there ends with this mount namespace, and nobody else sees it: in a network namespace" \
-                "call weir with nsenter --net=/run/netns/NAME, not with ip netns exec"
+            say "BPF pins there are visible only in this mount namespace, and are lost when it ends. To run weir in a network namespace," \
+                "use nsenter --net=/run/netns/NAME instead of ip netns exec"
         fi
     fi # otherwise the program reports what is missing
 }

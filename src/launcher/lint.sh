@@ -7,11 +7,11 @@
 BIOME=@biomejs/biome@2.6.11
 
 run_lint() {
-    (($# == 0)) || die "lint: unknown argument '$1': it takes none"
+    (($# == 0)) || die "lint: unknown argument '$1': this command takes no arguments"
     need_packages "${LINT_PACKAGES[@]}"
     cd "$ROOT" || exit
     local files file shell=() javascript=()
-    files=$(git ls-files --cached --others --exclude-standard) || die "lint: git lists the files, and $ROOT is no clone"
+    files=$(git ls-files --cached --others --exclude-standard) || die "lint: cannot list the files, because $ROOT is not a git clone"
     while IFS= read -r file; do
         if [[ ! -f $file ]]; then
             continue # git still lists a deleted file

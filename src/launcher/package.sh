@@ -16,11 +16,11 @@ JARS_OF_PACKAGE=usr/share/weir/lib
 ARCHIVED_CLASSES=packaging/archive.classes
 
 run_package() {
-    [[ -z $* || $* == --train ]] || die "package: unknown argument '$*': it takes only --train"
+    [[ -z $* || $* == --train ]] || die "package: unknown argument '$*': the only option is --train"
     need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${PACKAGING_PACKAGES[@]}"
     find_java
     mount_bpffs
-    [[ $* != --train ]] || can_run_node || die "package: --train runs a node: that takes root, and a BPF file system"
+    [[ $* != --train ]] || can_run_node || die "package: --train runs a node, which needs root and a mounted BPF file system"
     build_program
     alone package_now "$@"
 }
@@ -49,8 +49,8 @@ package_now() {
     # xz would save a sixth of the bytes and take twice as long to unpack. lintian refuses zstd.
     dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$file" >/dev/null
     say "${file#"$ROOT/"}: $(mebibytes "$(stat -c %s "$file")"), installed $(mebibytes "$(du -sb "$root" | cut -f 1)")," \
-        "of it $(mebibytes "$(du -sb "$root/$HOME_OF_PACKAGE/runtime" | cut -f 1)") Java and" \
-        "$(mebibytes "$(stat -c %s "$root/$HOME_OF_PACKAGE/weir.jsa")") its archive; $((SECONDS - began)) s"
+        "including $(mebibytes "$(du -sb "$root/$HOME_OF_PACKAGE/runtime" | cut -f 1)") for Java and" \
+        "$(mebibytes "$(stat -c %s "$root/$HOME_OF_PACKAGE/weir.jsa")") for its class archive; $((SECONDS - began)) s"
     rm -rf "$root"
 }
 
@@ -137,7 +137,7 @@ archive_classes() {
 # The training also runs without --train, to prove that the trimmed runtime has everything the program needs.
 train_package() {
     record_classes "$1/$HOME_OF_PACKAGE/runtime" "$(packaged_class_path "$1")" ||
-        die "the package's program does not run: see $TARGET/training.log"
+        die "the packaged program failed in its training run: see $TARGET/training.log"
 }
 
 renew_archived_classes() {
@@ -155,7 +155,7 @@ warn_of_stale_classes() {
     local missing
     missing=$(trained_classes | comm -23 - "$ROOT/$ARCHIVED_CLASSES" | wc -l)
     ((missing * 20 < $(wc -l <"$ROOT/$ARCHIVED_CLASSES"))) ||
-        say "the node will start slower, because $ARCHIVED_CLASSES lacks $missing of its classes: 'sudo ./weir package --train' renews it"
+        say "the node will start slower, because $ARCHIVED_CLASSES lacks $missing of its classes: run 'sudo ./weir package --train'"
 }
 
 packaged_class_path() {

@@ -56,7 +56,7 @@ unpack_kernel() {
     dpkg -x "$package" "$to"
     rm -f "$to"/*.deb
     [[ -d $to/lib/modules ]] || ln -s usr/lib "$to/lib"
-    compgen -G "$to/boot/vmlinuz-*" >/dev/null || die "$package holds no kernel: give a linux-image package that is no meta-package"
+    compgen -G "$to/boot/vmlinuz-*" >/dev/null || die "$package contains no kernel: pass a linux-image package that is not a meta-package"
     release=$(basename "$to"/lib/modules/*)
     depmod -b "$to" "$release"
 }

@@ -80,7 +80,7 @@ prepare_sysroot() {
 	Dir::State::status "$state/status";
 	Dir::Cache "$state/cache";
 	CONF
-    say "fetching what a guest for $ARCHITECTURE is made of"
+    say "fetching the packages for an $ARCHITECTURE guest"
     apt-get -qq update >&2 || die "apt could not fetch the lists for $ARCHITECTURE"
     libgcc=$(apt-cache search --names-only '^libgcc-[0-9]+-dev$' | cut -d ' ' -f 1 | sort -V | tail -n 1)
     [[ -n $libgcc ]] || die "apt offers no packages for $ARCHITECTURE"
@@ -178,7 +178,7 @@ try_kernel() {
     pack_initramfs "$GUEST" >"$KERNEL/initramfs"
     say "booting ${kernel##*/vmlinuz-}"
     boot "$kernel" "$KERNEL/initramfs" | tee "$KERNEL/said" | grep --line-buffered -vE '^(SeaBIOS|iPXE|Booting from)'
-    grep -q '^guest: ' "$KERNEL/said" || say "the guest did not come to its end (it had $SECONDS_TO_RUN s)"
+    grep -q '^guest: ' "$KERNEL/said" || say "the guest did not finish (the time limit is $SECONDS_TO_RUN s)"
     grep -q '^guest: passed on' "$KERNEL/said" && ! grep -q '^FAIL' "$KERNEL/said"
 }
 
@@ -202,7 +202,7 @@ WORK=$(mktemp -d "${TMPDIR:-/tmp}/load-on.XXXXXX")
 trap 'rm -rf "$WORK"' EXIT
 for asked in "$@"; do
     choose_architecture "$asked"
-    [[ $asked != running ]] || ((EUID == 0)) || die "the running kernel takes root"
+    [[ $asked != running ]] || ((EUID == 0)) || die "testing the running kernel needs root"
 done
 compile_objects
 failed=0

@@ -39,7 +39,7 @@ await() { # WHAT COMMAND...
         "${@:2}" && return
         sleep 0.5
     done
-    die "waited in vain until $1: $(tail -n 5 "$LAB/console" "$LAB/weir.log")"
+    die "timed out waiting until $1: $(tail -n 5 "$LAB/console" "$LAB/weir.log")"
 }
 
 # This namespace is the router. It also holds the bridge that connects the client and the load balancer.

@@ -15,7 +15,7 @@ join_again() {
     in_machine lb-2 sh -c "$(in_machine lb-1 weir cluster invite) --yes" >/dev/null
     [[ $(in_machine lb-2 cat "${files[@]:1}") == "$before" ]] || fail "a host that joins gets other files"
     in_machine lb-2 systemctl restart weir
-    await "it is back" both_ready
+    await "both hosts are ready again" both_ready
     say "lb-2 has joined by one command"
 }
 
@@ -42,12 +42,12 @@ change_on() {
     ! has_vip "$1" || fail "a new VIP has caused a failover"
 
     edit "$1" 's|{:name "web" |&:deny ["192.0.2.0/24"] |' --confirm 4
-    is_refused || fail "the bad change is not in force"
+    is_refused || fail "the bad change was not applied"
     in_machine "$1" systemctl restart weir
-    await "the bad change has taken itself back" served_only_by web-1
-    await "it is back" both_ready
+    await "the bad change has been rolled back automatically" served_only_by web-1
+    await "both hosts are ready again" both_ready
     in_machine "$1" weir history
-    await "both serve the same" in_machine "$1" weir cluster diff
+    await "both hosts have the same configuration" in_machine "$1" weir cluster diff
     for lb in lb-1 lb-2; do
         in_machine "$lb" weir doctor >"$SHARED/doctor.log" || fail "after the changes, on $lb: $(<"$SHARED/doctor.log")"
     done

@@ -43,5 +43,5 @@ downloaded() {
     if ! wait "$DOWNLOAD" || [[ $(<"$SHARED/sum") != "$(sha256sum <"$SHARED/large")" ]]; then
         fail "a download broke: $1"
     fi
-    echo "a download of $LARGE MB went on: $1"
+    echo "a download of $LARGE MB survived: $1"
 }

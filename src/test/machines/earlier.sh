@@ -42,7 +42,7 @@ EDN
 "$OLD/weir" check "$SHARED/old.edn" >/dev/null
 nsenter --net="/run/netns/$PREFIX-lb" "$OLD/weir" run -c "$SHARED/old.edn" >"$SHARED/old.log" 2>&1 &
 OLD_PROCESS=$!
-await "the earlier one forwards" grep -q " ready: " "$SHARED/old.log"
+await "the earlier revision forwards" grep -q " ready: " "$SHARED/old.log"
 download
 kill "$OLD_PROCESS"
 wait "$OLD_PROCESS" || true
@@ -50,6 +50,6 @@ wait "$OLD_PROCESS" || true
 in_machine lb mkdir -p /etc/weir
 sed 's/ *:settings.*/ :settings {}}/' "$SHARED/old.edn" >"$MACHINES/lb/root/etc/weir/weir.edn"
 in_machine lb apt-get install -y -q -o Dpkg::Options::=--force-confold /shared/weir.deb >"$SHARED/log" 2>&1 || fail "$(tail -n 5 "$SHARED/log")"
-in_machine lb systemctl --quiet is-active weir || fail "it does not run: $(tail -n 5 "$SHARED/log")"
+in_machine lb systemctl --quiet is-active weir || fail "the service does not run: $(tail -n 5 "$SHARED/log")"
 in_machine lb journalctl --no-pager -u weir -o cat | grep -E ' [1-9][0-9]* flows? (was|were) copied' || fail "no connection was copied"
 downloaded "from $REVISION to the package"

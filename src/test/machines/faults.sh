@@ -87,7 +87,7 @@ stage_differ() {
         echo "{:proxies [{:name \"web\" :listen {:address \"192.0.2.80\" :port 80} :mode :full-nat :default-target \"192.0.2.23:8080\"}] $settings" \
             >/etc/weir/weir.edn; systemctl restart weir'
     serve ":mode :full-nat :retries 1 $TARGETS"
-    await "the nodes have compared" in_machine "$(master)" sh -c 'weir status | grep config_differs'
+    await "the nodes have compared their configurations" in_machine "$(master)" sh -c 'weir status | grep config_differs'
 }
 
 mend() {

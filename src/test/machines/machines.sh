@@ -160,7 +160,7 @@ await() {
     local what=$1 until=$((SECONDS + 60))
     shift
     until "$@" >/dev/null 2>&1; do
-        ((SECONDS < until)) || { echo "waited in vain until $what" >&2; return 1; }
+        ((SECONDS < until)) || { echo "timed out waiting until $what" >&2; return 1; }
         sleep 0.1
     done
 }

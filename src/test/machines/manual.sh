@@ -6,7 +6,7 @@
 SAID=$SHARED/said followed=()
 
 fail() { echo "FAILED: $*" >&2 && cat "$SAID" >&2 && exit 1; }
-says() { grep -qE "$1" "$SAID" || fail "nothing says '$1'"; }
+says() { grep -qE "$1" "$SAID" || fail "the output does not match '$1'"; }
 
 # Runs a command as a reader would: every prompt is answered with yes, and the package is in the working directory.
 type_on() {

@@ -133,10 +133,10 @@ verify_traffic
 
 step "make a mistake, and restore the backup"
 type_on lb-1 "weir target add shop 192.0.2.21:8080 && weir target remove shop 192.0.2.22:8080"
-await "the mistake is in force" answers 192.0.2.81:80 web-1
+await "the mistake has been applied" answers 192.0.2.81:80 web-1
 follow recovery 2
 for _ in {1..10}; do
-    answers 192.0.2.81:80 web-2 || fail "the backup is not in force"
+    answers 192.0.2.81:80 web-2 || fail "the restored backup was not applied"
 done
 for host in lb-1 lb-2; do
     await_command "$host" "weir doctor && weir ready && weir cluster diff"

@@ -36,7 +36,7 @@ clean_up
 debian_root "$SUITE" "$ROOT_OF_MACHINES"
 cp "$PACKAGE" "$SHARED/weir.deb"
 later_package "$PACKAGE" "$SHARED/later.deb"
-later_package "$SHARED/later.deb" "$SHARED/faulty.deb" '/^exec /i [ "$1" != run ] || [ -e /etc/weir/mended ] || exit 1' usr/bin/weir
+later_package "$SHARED/later.deb" "$SHARED/faulty.deb" '/^exec /i [ "$1" != run ] || [ -e /etc/weir/fixed ] || exit 1' usr/bin/weir
 later_package "$SHARED/faulty.deb" "$SHARED/reworded.deb" '$a ;; another key' etc/weir/weir.edn
 network
 ip netns add "$PREFIX-client"
@@ -61,21 +61,21 @@ lb sh -ec 'cat >/etc/systemd/system/addresses.service; systemctl enable --quiet 
 UNIT
 
 lb apt-get install -y -q --no-install-recommends /shared/weir.deb >"$SHARED/log" 2>&1 || fail "install: $(tail -n 5 "$SHARED/log")"
-lb systemctl --quiet is-active weir || fail "it does not run after the installation"
-! serves_any >/dev/null || fail "somebody answers before anything is configured"
+lb systemctl --quiet is-active weir || fail "the service does not run after the installation"
+! serves_any >/dev/null || fail "the VIP responds before anything is configured"
 user=$(lb sh -c 'stat -c %U "/proc/$(systemctl show weir --value -p MainPID)"')
-[[ $user == weir ]] || fail "it runs as $user"
+[[ $user == weir ]] || fail "the service runs as $user"
 lb test -s /usr/share/doc/weir/docs/troubleshooting.md || fail "the package lacks the manual"
 say "installed: it runs as $user, and serves nothing"
 
 lb weir setup --yes --vip 192.0.2.80 --vip 2001:db8::80 --target 10.0.0.1:80 --target '[2001:db8:1::1]:80' >/dev/null
 lb systemctl reload weir
-serves >/dev/null || fail "it does not serve after a reload"
+serves >/dev/null || fail "the service does not serve after a reload"
 status=$(lb systemctl show weir --value -p StatusText)
 [[ $status == "2 proxies, 2 targets" ]] || fail "after the reload, systemd has the status '$status'"
 say "set up: it serves IPv4 and IPv6; $status"
 
-[[ $(lb weir --version) == "weir $(lb dpkg-query -W -f '${Version}' weir)" ]] || fail "it calls itself $(lb weir --version)"
+[[ $(lb weir --version) == "weir $(lb dpkg-query -W -f '${Version}' weir)" ]] || fail "the wrong version is reported: $(lb weir --version)"
 lb chgrp root /etc/weir/api-key
 ! lb weir doctor >"$SHARED/log" || fail "weir doctor misses a key that the service may not read"
 grep -q "may not read /etc/weir/api-key" "$SHARED/log" || fail "weir doctor: $(<"$SHARED/log")"
@@ -94,13 +94,13 @@ lb systemd-analyze security --threshold=25 weir >"$SHARED/log" || fail "the unit
 say "its $(grep -o 'exposure level.*[0-9]\.[0-9]' "$SHARED/log")"
 
 lb sh -c 'echo "{:proxies [{}]}" >/etc/weir/weir.edn'
-! lb systemctl reload weir 2>/dev/null || fail "a bad file is taken"
+! lb systemctl reload weir 2>/dev/null || fail "a reload accepts a bad file"
 serves >/dev/null || fail "a bad file ended the service"
 lb weir health >/dev/null 2>&1 || fail "a bad file disables the command line"
 say "a bad file changes nothing: $(lb journalctl -u weir -p err -o cat --no-pager -n 1)"
 
 ! lb apt-get install -y -q /shared/later.deb >"$SHARED/log" 2>&1 || fail "an upgrade with a bad file succeeds"
-grep "stays in use" "$SHARED/log" || fail "an upgrade with a bad file says nothing"
+grep "stays in use" "$SHARED/log" || fail "an upgrade with a bad file prints no explanation"
 lb systemctl --quiet is-active weir || fail "an upgrade with a bad file ended the process"
 serves >/dev/null || fail "an upgrade with a bad file ended the service"
 lb cp /shared/good.edn /etc/weir/weir.edn
@@ -108,8 +108,8 @@ lb cp /shared/good.edn /etc/weir/weir.edn
 download
 lb apt-get install -y -q --allow-downgrades /shared/weir.deb >"$SHARED/log" 2>&1 || fail "downgrade: $(tail -n 5 "$SHARED/log")"
 lb apt-get install -y -q /shared/later.deb >"$SHARED/log" 2>&1 || fail "upgrade: $(tail -n 5 "$SHARED/log")"
-lb systemctl --quiet is-active weir || fail "it does not run after the upgrade"
-downloaded "to the version before and back"
+lb systemctl --quiet is-active weir || fail "the service does not run after the upgrade"
+downloaded "to the previous version and back"
 measure
 
 # Use the access log's default path, with the logs directory that earlier versions created.
@@ -117,60 +117,60 @@ lb runuser -u weir -- sh -ec 'cd /var/lib/weir; rm logs; mkdir logs; echo earlie
 lb sed -i 's,{:enabled false :path "/var/log/weir/access.log"},{:enabled true},' /etc/weir/weir.edn
 download
 lb sh -c 'kill -KILL "$(systemctl show weir --value -p MainPID)"'
-serves >/dev/null || fail "nobody answers while the process is dead"
-await "it runs again" lb sh -c '[ "$(systemctl show weir --value -p NRestarts)" = 1 ] && systemctl --quiet is-active weir'
+serves >/dev/null || fail "the VIP does not respond while the process is dead"
+await "the service runs again" lb sh -c '[ "$(systemctl show weir --value -p NRestarts)" = 1 ] && systemctl --quiet is-active weir'
 downloaded "the process was killed"
 lb grep -q earlier /var/log/weir/access.log || fail "the earlier access log is not in /var/log/weir"
-lb sh -c 'ls -l "/proc/$(systemctl show weir --value -p MainPID)/fd" | grep -q /var/log/weir/access.log' || fail "it logs elsewhere"
+lb sh -c 'ls -l "/proc/$(systemctl show weir --value -p MainPID)/fd" | grep -q /var/log/weir/access.log' || fail "the access log is elsewhere"
 
 lb sh -ec 'echo "10.0.0.1 web.test" >>/etc/hosts; sed -i "s/:ip \"10.0.0.1\"/:host \"web.test\"/" /etc/weir/weir.edn; systemctl reload weir'
 await "the name's address is kept" lb grep -q 10.0.0.1 /var/lib/weir/dns
 lb sh -c 'sed -i /web.test/d /etc/hosts'
 kill_machine lb
 start lb
-await "it serves after a reboot" serves
-say "after a power cut it serves again, also a target whose name has no address now"
+await "Weir serves after a reboot" serves
+say "after a power cut Weir serves again, including a target whose name no longer resolves"
 lb sh -ec 'cp /shared/good.edn /etc/weir/weir.edn; systemctl reload weir'
 
 # The remaining steps use a custom pin path. The package must find that path by itself, and create it at each boot.
 lb sh -ec 'systemctl stop weir; weir detach' >/dev/null
 lb sed -i 's,:health-check-enabled,:pin-path "/sys/fs/bpf/weir-other" &,' /etc/weir/weir.edn
-lb systemctl start weir || fail "it does not start with another pin path"
-await "it serves with another pin path" serves
+lb systemctl start weir || fail "the service does not start with another pin path"
+await "Weir serves with another pin path" serves
 
 download
 ! lb apt-get install -y -q /shared/faulty.deb >"$SHARED/log" 2>&1 || fail "an upgrade to a version that does not start succeeds"
 grep "runs again" "$SHARED/log" || fail "a failed upgrade: $(tail -n 5 "$SHARED/log")"
-runs_from /usr/lib/weir-previous || fail "the version before does not run after a failed upgrade"
-lb systemctl reload weir || fail "the version before does not reload"
+runs_from /usr/lib/weir-previous || fail "the previous version does not run after a failed upgrade"
+lb systemctl reload weir || fail "the previous version does not reload"
 downloaded "an upgrade failed"
 kill_machine lb
 start lb
-await "the version before serves after a reboot" serves
+await "the previous version serves after a reboot" serves
 lb systemctl stop weir
 ! lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "a stopped service accepts the new version untried"
-lb systemctl start weir || fail "the version before is gone after a try with a stopped service"
-lb touch /etc/weir/mended
+lb systemctl start weir || fail "the previous version is gone after a try with a stopped service"
+lb touch /etc/weir/fixed
 lb systemctl --quiet mask weir
 ! lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "a masked service accepts the new version untried"
 grep "unmask" "$SHARED/log" || fail "an upgrade of a masked service: $(tail -n 5 "$SHARED/log")"
 lb systemctl --quiet unmask weir
 lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "the second try: $(tail -n 5 "$SHARED/log")"
 runs_from /usr/lib/weir || fail "the new version does not run after the second try"
-lb test ! -e /usr/lib/weir-previous || fail "the version before is left after the second try"
-say "the version before also came back after a power cut; the second try succeeded"
+lb test ! -e /usr/lib/weir-previous || fail "the previous version is left after the second try"
+say "the previous version also came back after a power cut; the second try succeeded"
 
 ! lb apt-get install -y -q -o Dpkg::Options::=--force-confnew /shared/reworded.deb >"$SHARED/log" 2>&1 ||
     fail "an upgrade succeeds with the package's weir.edn in place of the operator's"
-grep "serves nothing" "$SHARED/log" || fail "an upgrade that replaces weir.edn: $(tail -n 5 "$SHARED/log")"
+grep "has no proxy" "$SHARED/log" || fail "an upgrade that replaces weir.edn: $(tail -n 5 "$SHARED/log")"
 serves >/dev/null || fail "an upgrade that replaces weir.edn ended the service"
 lb mv /etc/weir/weir.edn.dpkg-old /etc/weir/weir.edn
 lb dpkg --configure weir >"$SHARED/log" 2>&1 || fail "with weir.edn put back: $(tail -n 5 "$SHARED/log")"
-serves >/dev/null || fail "it does not serve with weir.edn put back"
+serves >/dev/null || fail "the service does not serve with weir.edn put back"
 
 lb sh -c 'echo "{" >>/etc/weir/weir.edn' # the pin path must be found despite the syntax error
 lb apt-get remove -y -q weir >"$SHARED/log" 2>&1 || fail "remove: $(tail -n 5 "$SHARED/log")"
-! serves_any >/dev/null || fail "the data path is there after the package is gone"
+! serves_any >/dev/null || fail "the data path still forwards after the package was removed"
 lb apt-get purge -y -q weir >"$SHARED/log" 2>&1 || fail "purge: $(tail -n 5 "$SHARED/log")"
 left=$(lb find / -xdev \( -path /proc -o -path /sys -o -path /shared \) -prune -o -name '*weir*' -print
     lb sh -c 'ls -d /run/weir /sys/fs/bpf/weir*' 2>/dev/null || true

@@ -57,8 +57,8 @@ fi
 await "the VIPs answer" serves
 say "served over IPv4 and IPv6: $(serves)"
 both_ready() { in_machine lb-1 weir-ready && in_machine lb-2 weir-ready && in_machine lb-2 weir cluster sync; }
-await "each holds the other's connections ready" both_ready
-say "each holds the other's connections ready"
+await "each host has replicated the other's connections" both_ready
+say "each host has replicated the other's connections"
 active=lb-1 backup=lb-2
 has_vip lb-1 || active=lb-2 backup=lb-1
 for lb in lb-1 lb-2; do
@@ -66,7 +66,7 @@ for lb in lb-1 lb-2; do
 done
 if in_machine "$active" dpkg --remove weir >"$SHARED/remove.log" 2>&1 || ! grep VIP "$SHARED/remove.log" ||
     ! in_machine "$active" systemctl --quiet is-active weir || ! in_machine "$active" weir-ready; then
-    fail "the host with the VIP must refuse to remove the package, and go on: $(<"$SHARED/remove.log")"
+    fail "the host with the VIP must refuse to remove the package, and keep serving: $(<"$SHARED/remove.log")"
 fi
 
 # shellcheck source=src/test/machines/changes.sh
@@ -79,7 +79,7 @@ has_vip "$active" || fail "the VIP has moved without a reason"
 say "$active has the VIP, and dies"
 cut "$active"
 await "the VIPs answer again" serves
-say "served after the death: $(serves)"
+say "served after the failover: $(serves)"
 [[ $one_card ]] || await "the new VIPs have moved too" serves_second
 downloaded "$active died"
 
@@ -90,4 +90,4 @@ ip -n "$SWITCH" link set "$active-clients" up
 await "$active is the backup" role_is BACKUP
 in_machine "$active" dpkg --remove weir >"$SHARED/remove.log" 2>&1 || fail "the backup keeps the package: $(<"$SHARED/remove.log")"
 await "keepalived finds that the host without Weir is not ready" role_is FAULT
-say "without the package, $active is no backup for $backup any more"
+say "without the package, $active is no longer a backup for $backup"

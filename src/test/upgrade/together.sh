@@ -38,7 +38,7 @@ await() {
 		sleep 0.2
 	done
 	cat "$work"/*.log
-	echo "together: waited a minute in vain until $what" >&2
+	echo "together: timed out after a minute, waiting until $what" >&2
 	exit 1
 }
 
@@ -118,7 +118,7 @@ await "the node of this revision holds the connections of the earlier one" held 
 lead new
 await "the earlier node holds them now" held old
 lead old
-await "they are back" held new
+await "the connections are back on the node of this revision" held new
 nsenter --net=/run/netns/weirmix-client python3 "$here/talk.py" 192.0.2.81 80 1 >"$work/full.log" 2>&1 &
 full=$!
 processes+=("$full")
@@ -134,7 +134,7 @@ status=0
 wait "$talk" || status=$?
 cat "$work/talk.log"
 await "connections in full NAT are still $expected" "$expected"
-await "the nodes are still together" together
+await "the nodes are still in one cluster" together
 in_host new curl -s http://127.0.0.1:9090/metrics | grep '^lb_unprotected_connections'
 kill -USR1 "$full" || true
 wait "$full" || status=$?

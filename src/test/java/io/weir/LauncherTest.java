@@ -267,7 +267,7 @@ class LauncherTest {
 
     /** The source tree contains only the launcher, so "No such file" shows that the ownership check passed. */
     @ParameterizedTest
-    @CsvSource({"CI=true, No such file", "CI=, root does not run what others may change"})
+    @CsvSource({"CI=true, No such file", "CI=, root does not run files that other users can modify"})
     void as_root_the_launcher_accepts_a_source_tree_of_any_owner_in_a_ci_container(
             String variable, String said, @TempDir Path tree) throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
@@ -282,7 +282,7 @@ class LauncherTest {
     void build_output_owned_by_another_user_is_discarded(@TempDir Path tree) throws Exception {
         assumeTrue(isRoot(), "only root can give files to others");
         assertThat(checkTree(tree, "chown 65534 $TARGET/lib/one.jar").output())
-                .startsWith("building anew what others could have changed: ")
+                .startsWith("rebuilding, because other users could have modified the build output: ")
                 .endsWith("not built\n");
     }
 

@@ -119,7 +119,7 @@ class MaintainerScriptsTest {
         assertThat(run("postinst", Map.of("STATE", "inactive", "SERVED", served), "configure"))
                 .isZero();
         assertThat(changes()).isEqualTo(starts ? List.of("deb-systemd-invoke start weir.service") : List.of());
-        assertThat(Files.readString(host.resolve("output")).contains("would end what this host forwards"))
+        assertThat(Files.readString(host.resolve("output")).contains("would interrupt this host's traffic"))
                 .isNotEqualTo(starts);
     }
 
@@ -141,7 +141,7 @@ class MaintainerScriptsTest {
         Files.writeString(unit, "[Service]\nExecStart=" + host + program + " run\n");
         assertThat(run("postinst", Map.of("STATE", "active"), "configure")).isZero();
         assertThat(changes()).hasSize(starts ? 1 : 0);
-        assertThat(Files.readString(host.resolve("output")).contains(unit + " hides it"))
+        assertThat(Files.readString(host.resolve("output")).contains(unit + " overrides it"))
                 .isNotEqualTo(starts);
     }
 
