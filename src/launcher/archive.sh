@@ -15,7 +15,7 @@ record_classes() {
     local TRAINED=(env --default-signal=HUP --default-signal=INT "$1/bin/java" "${JVM_OPTIONS[@]}" -cp "$2")
     TRAINING=$(mktemp -d) || return 1 # the source tree may belong to another user, so keep the keyring outside it
     : >"$TARGET/training.log"
-    write_training
+    write_training_files
     mount_bpffs
     if record_command check -c "$TRAINING/weir.edn" && record_command import "$TRAINING/haproxy.cfg" &&
         { ! can_run_node || record_node; }; then
@@ -32,7 +32,7 @@ dump_archive() {
         "${@:5}" -cp "$2" >"$TARGET/archive.log" 2>&1
 }
 
-write_training() {
+write_training_files() {
     (umask 077 && head -c 32 /dev/urandom | base64 >"$TRAINING/keyring")
     printf '%s\n' 'listen web' 'bind :80' 'server a 10.0.0.1:80 check' >"$TRAINING/haproxy.cfg"
     cat >"$TRAINING/weir.edn" <<-EDN

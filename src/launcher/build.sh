@@ -32,7 +32,7 @@ copy_libraries() {
 test_class_path() { echo "$TARGET/test-classes:$TARGET/classes:$(<"$TARGET/classpath.test")"; }
 
 # Runs a function under a lock, so that two launchers of one tree never build at once.
-alone() {
+with_build_lock() {
     mkdir -p "$TARGET"
     [[ -w $TARGET ]] || die "cannot write $TARGET: it was built by another user; use sudo, or remove it"
     (
@@ -53,7 +53,7 @@ is_stale() {
 build_program() {
     is_stale .built "$ROOT/src/main" "$ROOT/src/bench/bpf" || return 0
     need_packages "${BUILD_PACKAGES[@]}"
-    alone build_program_now "${1:-true}"
+    with_build_lock build_program_now "${1:-true}"
 }
 
 build_program_now() {
@@ -61,24 +61,24 @@ build_program_now() {
     touch "$TARGET/.building" # stamp the start, so that a file saved during the build triggers another build
     compile_bpf
     say "building the node"
-    forget_resources
+    delete_old_resources
     maven compile
     copy_libraries
     make_jar
     "$1" &
-    local beside=$!
+    local parallel_job=$!
     train
     mv "$TARGET/.building" "$TARGET/.built"
-    wait "$beside"
+    wait "$parallel_job"
 }
 
 # Maven does not remove resources that were deleted from the sources. They would end up in the jar and the package.
-forget_resources() { [[ ! -d $TARGET/classes ]] || find "$TARGET/classes" -type f ! -name '*.class' -delete; }
+delete_old_resources() { [[ ! -d $TARGET/classes ]] || find "$TARGET/classes" -type f ! -name '*.class' -delete; }
 
 build_everything() {
     build_program build_tests_now
     is_stale .built-tests "$ROOT/src" || return 0
-    alone build_tests_now
+    with_build_lock build_tests_now
 }
 
 build_tests_now() {

@@ -22,7 +22,7 @@ run_package() {
     mount_bpffs
     [[ $* != --train ]] || can_run_node || die "package: --train runs a node, which needs root and a mounted BPF file system"
     build_program
-    alone package_now "$@"
+    with_build_lock package_now "$@"
 }
 
 package_now() {
@@ -38,10 +38,10 @@ package_now() {
     mkdir -p "$root/$HOME_OF_PACKAGE"
     link_runtime "$root/$HOME_OF_PACKAGE/runtime"
     copy_program "$root" "$version"
-    copy_surroundings "$root" "$version"
+    copy_support_files "$root" "$version"
     set_times "$root"
     train_package "$root"
-    [[ ${1:-} != --train ]] || renew_archived_classes
+    [[ ${1:-} != --train ]] || update_archived_classes
     archive_classes "$root"
     warn_of_stale_classes
     describe_package "$root" "$version" "$architecture"
@@ -96,7 +96,7 @@ copy_program() {
     install -m 755 "$ROOT/packaging/own-pins" "$ROOT/packaging/move-logs" "$home/"
 }
 
-copy_surroundings() {
+copy_support_files() {
     local root=$1 made=$TARGET/package-files page
     rm -rf "$made"
     "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED "-Dweir.package.version=$2" -cp "$(runtime_class_path)" \
@@ -140,7 +140,7 @@ train_package() {
         die "the packaged program failed in its training run: see $TARGET/training.log"
 }
 
-renew_archived_classes() {
+update_archived_classes() {
     trained_classes >"$ROOT/$ARCHIVED_CLASSES"
     say "wrote $ARCHIVED_CLASSES: commit it"
 }

@@ -108,7 +108,7 @@ compile_objects() {
     local compiler
     mkdir "$WORK/objects"
     if ((${#compilers[@]} == 0)); then
-        alone compile_bpf
+        with_build_lock compile_bpf
         cp -r "$TARGET/bpf" "$WORK/objects/clang-$("$(find_clang)" -dumpversion)"
     fi
     for compiler in "${compilers[@]}"; do

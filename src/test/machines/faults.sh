@@ -90,7 +90,7 @@ stage_differ() {
     await "the nodes have compared their configurations" in_machine "$(master)" sh -c 'weir status | grep config_differs'
 }
 
-mend() {
+undo_faults() {
     in_machine web-1 sh -c 'ip route del 192.0.2.9; ip address del 192.0.2.80/32 dev lo' 2>/dev/null || true
     in_machine client systemctl stop "crowd-*"
 }

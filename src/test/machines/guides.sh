@@ -21,7 +21,7 @@ clean_up
 office "$PACKAGE"
 
 follow getting-started 1
-says '^web-[12]$'
+expect_output '^web-[12]$'
 kill_machine lb-1
 start lb-1
 await "the single node serves after a reboot" serves
@@ -56,15 +56,15 @@ while serves; do sleep 0.2; done >/dev/null &
 requests=$!
 follow troubleshooting 2
 kill "$requests"
-says '192.0.2.9:[0-9]+ > 192.0.2.80:80 .* => .* forwarded'
+expect_output '192.0.2.9:[0-9]+ > 192.0.2.80:80 .* => .* forwarded'
 follow troubleshooting 3
 
 for fault in "${FAULTS[@]}"; do
     "stage_$fault"
     follow troubleshooting 1
-    says "${SIGNS[$fault]}"
-    echo "        $fault: $(grep -m 1 -E "${SIGNS[$fault]}" "$SAID" | tr -s ' ')"
-    mend
+    expect_output "${SIGNS[$fault]}"
+    echo "        $fault: $(grep -m 1 -E "${SIGNS[$fault]}" "$OUTPUT" | tr -s ' ')"
+    undo_faults
 done
 
 through_old() { in_machine client curl -sf --max-time 3 http://192.0.2.250/; }

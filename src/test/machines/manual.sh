@@ -3,10 +3,10 @@
 # Runs the manual's sh blocks on machines. Sourced after machines.sh. In a block, a line "# on HOST" selects the host for the commands below
 # it. EDIT is the command that replaces the reader's editor.
 
-SAID=$SHARED/said followed=()
+OUTPUT=$SHARED/output followed=()
 
-fail() { echo "FAILED: $*" >&2 && cat "$SAID" >&2 && exit 1; }
-says() { grep -qE "$1" "$SAID" || fail "the output does not match '$1'"; }
+fail() { echo "FAILED: $*" >&2 && cat "$OUTPUT" >&2 && exit 1; }
+expect_output() { grep -qE "$1" "$OUTPUT" || fail "the output does not match '$1'"; }
 
 # Runs a command as a reader would: every prompt is answered with yes, and the package is in the working directory.
 type_on() {
@@ -16,14 +16,14 @@ type_on() {
         in_machine "$host" env EDITOR="${EDIT:-sed -i s/8080/80/}" bash -ec '
             cd /shared/home
             sudo() { case "$1 $2" in "apt install" | "weir setup" | "weir edit" | "weir apply") "$@" --yes ;; *) "$@" ;; esac; }
-            '"$2" >>"$SAID" 2>&1 </dev/null || fail "on $host: $2"
+            '"$2" >>"$OUTPUT" 2>&1 </dev/null || fail "on $host: $2"
     done
 }
 
 # follow PAGE N runs the page's Nth block.
 follow() {
     local line hosts
-    : >"$SAID"
+    : >"$OUTPUT"
     while read -r line; do
         case $line in
         "# on both" | "# on each node in turn") hosts="lb-2 lb-1" ;;
@@ -31,7 +31,7 @@ follow() {
         "# on the old balancer") hosts=old ;;
         "# on a client") hosts=client ;;
         "# on "*) hosts=${line#"# on "} ;;
-        *TOKEN*) type_on "$hosts" "${line/TOKEN/$(sed -n 's/.*--token //p' "$SAID" | tail -n 1)}" ;;
+        *TOKEN*) type_on "$hosts" "${line/TOKEN/$(sed -n 's/.*--token //p' "$OUTPUT" | tail -n 1)}" ;;
         *"weir doctor" | *"weir cluster" | *"weir cluster sync" | *"weir cluster forget "* | *weir-ready | curl*) await_command "$hosts" "$line" ;;
         *) type_on "$hosts" "$line" ;;
         esac
@@ -45,7 +45,7 @@ follow() {
 await_command() {
     local status=0
     await "$2 succeeds" attempt "$@" || status=$?
-    cat "$SAID.attempt" >>"$SAID"
+    cat "$OUTPUT.attempt" >>"$OUTPUT"
     ((status == 0)) || fail "on $1: $2"
 }
-attempt() { : >"$SAID.attempt" && (SAID=$SAID.attempt type_on "$@"); }
+attempt() { : >"$OUTPUT.attempt" && (OUTPUT=$OUTPUT.attempt type_on "$@"); }

@@ -33,7 +33,7 @@ quietly_in() {
 }
 
 # Whether the service runs from the package's own files, with a different process id than the given one.
-runs_anew() {
+has_restarted() {
     in_machine "$1" sh -ec 'now=$(systemctl show weir --value -p MainPID); [ "$now" != "$1" ]
         readlink "/proc/$now/exe" | grep -q ^/usr/lib/weir/; systemctl --quiet is-active weir' - "$2"
 }
@@ -88,7 +88,7 @@ ask struck "$(date -u +%Y-%m-%dT%H:%M:%S.%NZ)" >/dev/null
 for lb in "${order[@]}"; do
     before=$(in_machine "$lb" systemctl show weir --value -p MainPID)
     quietly_in "$lb" /shared/upgrade.sh /shared/later.deb
-    await "$lb runs the later version" runs_anew "$lb" "$before"
+    await "$lb runs the later version" has_restarted "$lb" "$before"
     echo "$lb is upgraded to $(in_machine "$lb" dpkg-query -W -f '${Version}' weir)"
 done
 ask survey PT5S PT10S >"$SHARED/outcome"

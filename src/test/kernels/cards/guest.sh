@@ -81,10 +81,10 @@ arrange() {
     sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1 net.ipv4.conf.all.arp_ignore=1 \
         net.ipv6.conf.default.accept_dad=0 net.ipv6.conf.all.accept_dad=0
     make_device "${O[backends]}" "${O[backends-mtu]}"
-    give_addresses 10.0.0 fd00: 10.9.9 fd00:ffff:
+    add_addresses 10.0.0 fd00: 10.9.9 fd00:ffff:
     [[ ${O[target]} != link-local ]] || TARGET=fe80::2%$DEVICE
     make_device "${O[clients]}" "${O[clients-mtu]}"
-    give_addresses 192.0.2 2001:db8: 198.51.100 2001:db8:ffff:
+    add_addresses 192.0.2 2001:db8: 198.51.100 2001:db8:ffff:
     ip address add 192.0.2.80/32 dev "$DEVICE"
     ip address add 2001:db8::80/128 dev "$DEVICE" nodad
     LISTENERS=("${O[listen]:-$DEVICE}")
@@ -109,9 +109,9 @@ return_by() { # CARD
 }
 
 # Drops all forwarded packets, like the firewall of a container host or of a host that is not a router.
-forward_nothing() { nft 'add table inet lab; add chain inet lab forward { type filter hook forward priority 0; policy drop; }'; }
+drop_forwarded() { nft 'add table inet lab; add chain inet lab forward { type filter hook forward priority 0; policy drop; }'; }
 
-give_addresses() { # NETWORK4 NETWORK6 FAR-NETWORK4 FAR-NETWORK6
+add_addresses() { # NETWORK4 NETWORK6 FAR-NETWORK4 FAR-NETWORK6
     ip address add "$1.1/24" dev "$DEVICE"
     ip address add "$2:1/64" dev "$DEVICE" nodad
     ip route replace "$3.0/24" via "$1.2"
@@ -198,7 +198,7 @@ rest() {
 
 # Switches the clients' packets to one of the benchmarked forwarding methods. Packets still in flight from the previous method must not
 # reach conntrack: a connection that is tracked without NAT blocks the translation of its port for half a minute.
-carry_by() { # native, tc, nftables, routing, or for direct server return dsr or ipvs
+forward_with() { # native, tc, nftables, routing, or for direct server return dsr or ipvs
     ipvsadm --clear
     sysctl -qw net.ipv4.conf.all.accept_local=1 # DSR replies have the VIP as their source, and pass through this host
     case $1 in

@@ -124,7 +124,7 @@ ask() { # FAMILY backend|vip (the destination)
         row "$near" - - - -
         return
     fi
-    forget_paths
+    flush_path_mtus
     client clients "$near" "$near_port" "$BYTES" small down up datagram | tr '\n' '\t'
     client clients-far "$far" "$far_port" 500000 small down up | tr '\t' '\n' | awk '$0 != "right" { print; wrong = 1; exit } END { if (!wrong) print "right" }'
 }
@@ -188,7 +188,7 @@ try() { # ARRANGEMENT MODE...
         elif [[ $mode == routing ]]; then
             routing "$1"
         else
-            [[ ${O[forward]} != drop ]] || in_guest forward_nothing
+            [[ ${O[forward]} != drop ]] || in_guest drop_forwarded
             balancing "$1" "$mode"
         fi
     done
@@ -233,12 +233,12 @@ for arrangement in "$@"; do
     read_options "$arrangement"
     read -ra modes <<<"$MODES"
     while ((${#modes[@]})); do
-        lay_wires
+        create_wires
         set +e # inside a condition, the subshell would continue after an error
         (set -e && try "$arrangement" "${modes[@]}")
         status=$?
         set -e
-        take_wires
+        remove_wires
         ((status)) || break
         tried=$(wc -l <"$LAB/tried")
         replace_guest "$arrangement" "${modes[tried - 1]}" "$status"

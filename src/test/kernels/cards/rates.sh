@@ -25,7 +25,7 @@ measure_rate() { # CONTENDER FIRST-PORT
     local address=192.0.2.80 port=80 flood tries
     [[ $1 != routing ]] || address=10.0.0.2 port=8080
     [[ $1 != dsr && $1 != ipvs ]] || port=8080
-    in_guest carry_by "$1" >&2
+    in_guest forward_with "$1" >&2
     rm -f "$LAB/flood"
     # Use exec, so that the kill reaches the flood process itself.
     (exec ip netns exec clients "$JAVA_HOME/bin/java" -cp "$LAB/classes" \

@@ -20,7 +20,7 @@ SMALL_MTU=1400
 on() { ip netns exec "$@"; } # HOST COMMAND...
 
 # Creates the wires. Expects the arrangement's options in O, and the NICs of each side in CARDS_OF.
-lay_wires() {
+create_wires() {
     local host side card
     for host in "${HOSTS[@]}"; do
         ip netns add "$host"
@@ -36,15 +36,15 @@ lay_wires() {
         ip link set "w-$side" mtu "${O[$side-mtu]}" up
         plug_in "$side" "${O[$side-mtu]}"
     done
-    give_host clients 192.0.2 2001:db8: 198.51.100 2001:db8:ffff:
-    give_host backends 10.0.0 fd00: 10.9.9 fd00:ffff:
+    configure_host clients 192.0.2 2001:db8: 198.51.100 2001:db8:ffff:
+    configure_host backends 10.0.0 fd00: 10.9.9 fd00:ffff:
     ip -n backends address add fe80::2/64 dev card nodad
-    [[ -z ${O[return]} ]] || lay_return
+    [[ -z ${O[return]} ]] || create_return_wire
     [[ ${O[expect]} != silence ]] || mislead_clients
 }
 
 # A second wire to the clients, for the load balancer's replies.
-lay_return() {
+create_return_wire() {
     ip link add name e-return type veth peer name return netns clients
     ethtool -K e-return tx off gro off >/dev/null
     ip link add name w-return type bridge forward_delay 0 mcast_snooping 0
@@ -64,7 +64,7 @@ mislead_clients() {
     done
 }
 
-take_wires() {
+remove_wires() {
     local host side
     for host in "${HOSTS[@]}"; do
         ip netns pids "$host" | xargs -r kill
@@ -79,7 +79,7 @@ take_wires() {
 }
 
 # Flush each host's path MTU cache, which would otherwise hide a missing ICMP error.
-forget_paths() {
+flush_path_mtus() {
     local host
     for host in "${HOSTS[@]}"; do
         ip -n "$host" route flush cache
@@ -117,7 +117,7 @@ plug_in() {
 }
 
 # Configures the addresses and routes of a host and of the far host behind it.
-give_host() { # HOST NETWORK4 NETWORK6 FAR-NETWORK4 FAR-NETWORK6
+configure_host() { # HOST NETWORK4 NETWORK6 FAR-NETWORK4 FAR-NETWORK6
     local host=$1 far=$1-far
     ip -n "$host" address add "$2.2/24" dev card
     ip -n "$host" address add "$3:2/64" dev card nodad

@@ -80,7 +80,7 @@ class LauncherBuildTest {
                 ROOT=$1 TARGET=$1/target SUDO_UID=1000 SUDO_GID=1000
                 chown 1000:1000 $1
                 fails() { touch $TARGET/half; exit 1; }
-                (alone fails) || find $TARGET -printf '%f %U\\n' | sort
+                (with_build_lock fails) || find $TARGET -printf '%f %U\\n' | sort
                 """;
         assertThat(bash(script, directory)).isEqualTo(".lock 1000\nhalf 1000\ntarget 1000\n");
     }

@@ -220,7 +220,7 @@ class LauncherTest {
                 touch $ROOT/weir $ROOT/pom.xml $ROOT/src/main/Main.java $TARGET/lib/one.jar
                 chmod 755 $1; chmod -R go-w $1; unset SUDO_UID SUDO_GID
                 eval "$2"
-                eval "$(sed -n '/^changeable()/,/^}/p; /^require_own_tree()/,/^}/p; /^owned()/p' weir)"
+                eval "$(sed -n '/^first_modifiable_by_others()/,/^}/p; /^require_own_tree()/,/^}/p; /^describe_owner()/p' weir)"
                 require_own_tree
                 [[ -e $TARGET ]] && echo built || echo "not built"
                 """;
