@@ -10,6 +10,7 @@ import io.weir.cluster.Membership;
 import io.weir.cluster.SharedFacts;
 import io.weir.cluster.link.LinkRefusal;
 import io.weir.cluster.revision.ConfigFrame;
+import io.weir.dataplane.abi.Reason;
 import io.weir.engine.Notice.MemberNotice;
 import io.weir.engine.RefusedException;
 import io.weir.engine.loop.Engine;
@@ -78,10 +79,10 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         return new FactStatus(shared.undrawn(), shared.counts());
     }
 
-    /** Returns the number of flows taken over from peers. The data path counts each with the reason "promoted". */
+    /** Returns the number of flows taken over from peers. */
     private long promoted() {
         return counts.verdicts().stream()
-                .filter(verdict -> verdict.reason().equals("promoted"))
+                .filter(verdict -> verdict.reason().equals(Reason.PROMOTED.text()))
                 .mapToLong(Verdict::packets)
                 .sum();
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.problems;
 
+import io.weir.dataplane.abi.Reason;
 import io.weir.engine.Snapshot;
 import io.weir.stats.DataPathCounts;
 import java.util.Map;
@@ -27,7 +28,7 @@ public final class PortShortage {
             return Optional.empty();
         }
         long count = counts.verdicts().stream()
-                .filter(verdict -> verdict.reason().equals("no_source_port"))
+                .filter(verdict -> verdict.reason().equals(Reason.NO_SOURCE_PORT.text()))
                 .mapToLong(DataPathCounts.Verdict::packets)
                 .sum();
         if (count > refused.orElse(count)) {
