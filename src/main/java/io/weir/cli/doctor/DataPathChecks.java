@@ -57,7 +57,7 @@ public final class DataPathChecks {
                                 "no data path is attached: start weir (systemctl start weir); if it ends again, 'journalctl -u weir' says why"));
             }
             findings.addAll(interfaces(desired, modes));
-            findings.addAll(Finding.problems(HostObstacles.of(desired, modes.keySet())));
+            findings.addAll(HostObstacles.of(desired, modes.keySet()));
             findings.addAll(counts(
                     Objects.requireNonNull(pinned.counters().tables().get("flows")),
                     pinned.counters().packetsByReason()));

@@ -39,7 +39,7 @@ public final class HostRequirements {
 
     /** Returns one line for each requirement that this host does not meet, and for each unreadable file. */
     public static List<String> missing(Desired desired) {
-        return examine(desired, true).stream().map(Finding::text).toList();
+        return Finding.texts(examine(desired, true));
     }
 
     static List<Finding> examine(Desired desired, boolean checksKeys) {

@@ -93,7 +93,6 @@ public final class PeerChecks {
                                 .interfaceTo(peer)
                                 .flatMap(by -> obstacles.ofPeers(by, peer.family(), cluster.bindPort()))
                                 .stream())
-                .map(Finding::problem)
                 .toList();
     }
 }

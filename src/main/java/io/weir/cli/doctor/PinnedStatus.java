@@ -73,12 +73,8 @@ public final class PinnedStatus {
         if (!Files.isReadable(ReloadRecord.configuration(ReloadRecord.of(pinPath)))) {
             return List.of();
         }
-        try {
-            return HostObstacles.of(
-                    RunningConfig.fromRecord(pinPath).desired(), image.hooks().keySet());
-        } catch (RuntimeException failed) { // for example, another version of Weir wrote the configuration
-            return List.of("cannot look for settings of this host that stop traffic: " + failed.getMessage());
-        }
+        return HostObstacles.describe(() -> HostObstacles.of(
+                RunningConfig.fromRecord(pinPath).desired(), image.hooks().keySet()));
     }
 
     /** @param isHere whether the data path is in this network namespace, so that interface indices can be resolved */

@@ -14,6 +14,7 @@ import io.weir.model.Proxy;
 import io.weir.node.bgp.Announcements;
 import io.weir.node.bgp.Bird;
 import io.weir.node.host.Finding;
+import io.weir.node.host.Finding.Level;
 import io.weir.node.host.HeldVips;
 import io.weir.node.host.HostAddresses;
 import io.weir.node.host.Obstacles;
@@ -87,19 +88,15 @@ public final class VipChecks {
                 announced.stream()
                         .map(vip -> new BgpStatus.Vip(vip, Optional.empty()))
                         .toList());
-        List<Finding> findings = new ArrayList<>();
-        status.outages()
-                .forEach(outage -> findings.add(
-                        !announced.isEmpty() && status.vips().stream().allMatch(status::isExported)
-                                ? warning(outage.text())
-                                : problem(outage.text())));
-        status.sessions().stream()
+        boolean isExported = !announced.isEmpty() && status.vips().stream().allMatch(status::isExported);
+        List<Finding> findings =
+                new ArrayList<>(Finding.of(isExported ? Level.WARNING : Level.PROBLEM, status.outages()));
+        List<BgpStatus.Session> established = status.sessions().stream()
                 .filter(BgpStatus.Session::established)
-                .forEach(session -> findings.add(
-                        good("the BGP session " + session.name() + " with " + session.neighbor() + " is established")));
-        findings.addAll(bfd(status.sessions().stream()
-                .filter(BgpStatus.Session::established)
-                .toList()));
+                .toList();
+        established.forEach(session -> findings.add(
+                good("the BGP session " + session.name() + " with " + session.neighbor() + " is established")));
+        findings.addAll(bfd(established));
         vips().forEach((vip, proxy) -> findings.add(
                 announced.contains(vip)
                         ? good("BIRD is to announce " + vip + " of " + proxy.name())
@@ -287,8 +284,7 @@ public final class VipChecks {
                         .limit(1)
                         .flatMap(address -> obstacles
                                 .ofAdverts(heard.getValue(), address.getKey().family())
-                                .stream()))
-                .map(Finding::problem);
+                                .stream()));
     }
 
     /** Maps each VIP to the first proxy that uses it. */

@@ -82,7 +82,7 @@ public final class ExposedTargets {
     }
 
     /** Returns a warning if any target is exposed. {@code paths} has the outgoing interface of each remote target. */
-    public Optional<String> of(List<Service> services, Map<Endpoint, String> paths) {
+    public Optional<Finding> of(List<Service> services, Map<Endpoint, String> paths) {
         Set<String> from = new TreeSet<>();
         Set<IpAddress> exposed = new TreeSet<>();
         for (Service service : services) {
@@ -110,14 +110,14 @@ public final class ExposedTargets {
                 && passes.test(FirewallPacket.forwarded(target.address().family(), from, to));
     }
 
-    private String warning(Set<String> from, List<IpAddress> exposed) {
+    private Finding warning(Set<String> from, List<IpAddress> exposed) {
         String targets = String.join(
                 ", ",
                 exposed.stream().limit(MAX_LISTED).map(IpAddress::toString).toList());
         int more = exposed.size() - MAX_LISTED;
-        return proviso + "hosts on " + String.join(", ", from) + " reach every port of " + targets
+        return Finding.warning(proviso + "hosts on " + String.join(", ", from) + " reach every port of " + targets
                 + (more > 0 ? " and " + more + " more" : "")
                 + " past the listeners, because Weir has this host forward: set :protect-targets true, or use the firewall rules in"
-                + " /usr/share/doc/weir/docs/firewall.md";
+                + " /usr/share/doc/weir/docs/firewall.md");
     }
 }

@@ -1,5 +1,6 @@
 package io.weir.node.host;
 
+import io.weir.model.Outage;
 import java.util.List;
 
 /**
@@ -26,6 +27,15 @@ public record Finding(Level level, String text) {
         public String mark() {
             return mark;
         }
+    }
+
+    /** Converts the problems that a running node would report into findings of the given level. */
+    public static List<Finding> of(Level level, List<Outage> outages) {
+        return outages.stream().map(outage -> new Finding(level, outage.text())).toList();
+    }
+
+    public static List<String> texts(List<Finding> findings) {
+        return findings.stream().map(Finding::text).toList();
     }
 
     public static Finding problem(String text) {

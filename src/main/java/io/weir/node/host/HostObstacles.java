@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -43,15 +43,15 @@ public final class HostObstacles {
         return services(proxies.stream().filter(served -> served.proxy().option(ProxyOption.MODE) == Mode.NAT));
     }
 
-    private List<String> obstacles(Predicate<String> catchesReplies) {
+    private List<Finding> obstacles(Predicate<String> catchesReplies) {
         return and(
                 host.of(services(proxies.stream()), paths, catchesReplies),
                 ofSources((sources, served) -> sources.of(served.proxy(), served.targets(), catchesReplies)));
     }
 
     /** Warns if clients can bypass the listeners, some clients cannot be served, or a failover ends connections. */
-    private List<String> risks() {
-        List<String> exposed = settings.guards().protectTargets()
+    private List<Finding> risks() {
+        List<Finding> exposed = settings.guards().protectTargets()
                 ? List.of()
                 : host.exposedTargets().of(routed(), paths).stream().toList();
         return and(
@@ -59,7 +59,7 @@ public final class HostObstacles {
                 ofSources((sources, served) -> sources.risks(served.proxy(), served.targets(), HeldVips::moving)));
     }
 
-    private List<String> ofSources(BiFunction<SourceObstacles, Served, Stream<String>> check) {
+    private List<Finding> ofSources(BiFunction<SourceObstacles, Served, Stream<Finding>> check) {
         try (RoutesToTargets routes = new RoutesToTargets()) {
             SourceObstacles sources = new SourceObstacles(settings, HostAddresses.read(), paths, routes::to);
             return proxies.stream()
@@ -78,41 +78,45 @@ public final class HostObstacles {
                         .map(names -> names.contains(name))
                         .orElse(true);
         HostObstacles check = fixed(desired);
-        return and(Finding.problems(check.obstacles(catchesReplies)), Finding.warnings(check.risks()));
+        return and(check.obstacles(catchesReplies), check.risks());
     }
 
     /** Returns only the warnings of {@link #beforeStart}. */
     public static List<String> exposures(Desired desired) {
-        return fixed(desired).risks();
+        return Finding.texts(fixed(desired).risks());
     }
 
     /** Checks the host for a data path that is attached to these interfaces. Does not resolve host names. */
-    public static List<String> of(Desired desired, Set<String> attached) {
+    public static List<Finding> of(Desired desired, Set<String> attached) {
         HostObstacles check = fixed(desired);
         Set<Family> families = HostAddresses.read().remoteFamilies(targets(check.routed()));
         List<Outage> forwardingOff = Forwarding.ofThisHost().outages(attached, families);
-        return and(forwardingOff.stream().map(Outage::text).toList(), check.obstacles(attached::contains));
+        return and(Finding.of(Finding.Level.PROBLEM, forwardingOff), check.obstacles(attached::contains));
     }
 
     /** Checks the host for a running node. Omits the problems that the node reports elsewhere. Never throws. */
     public static List<String> of(Snapshot snapshot) {
-        return found(snapshot, check -> check.obstacles(attached(snapshot)::contains));
+        return describe(() -> running(snapshot).obstacles(attached(snapshot)::contains));
     }
 
     /** Checks the host for a node that has just started, and includes warnings in the result. Never throws. */
     public static List<String> atStart(Snapshot snapshot) {
-        return found(snapshot, check -> and(check.obstacles(attached(snapshot)::contains), check.risks()));
+        return describe(() -> {
+            HostObstacles check = running(snapshot);
+            return and(check.obstacles(attached(snapshot)::contains), check.risks());
+        });
     }
 
-    private static List<String> found(Snapshot snapshot, Function<HostObstacles, List<String>> finding) {
+    /** Runs a check, and returns the text of each finding. If the check fails, returns one line with the error. */
+    public static List<String> describe(Supplier<List<Finding>> check) {
         try {
-            return finding.apply(new HostObstacles(snapshot.settings().orElse(Settings.DEFAULT), served(snapshot)));
-        } catch (RuntimeException failed) { // for example, too many open files
+            return Finding.texts(check.get());
+        } catch (RuntimeException failed) { // for example, too many open files, or an unreadable configuration
             return List.of("cannot look for settings of this host that stop traffic: " + failed.getMessage());
         }
     }
 
-    private static <T> List<T> and(List<T> some, List<T> more) {
+    private static List<Finding> and(List<Finding> some, List<Finding> more) {
         return Stream.concat(some.stream(), more.stream()).toList();
     }
 
@@ -123,11 +127,12 @@ public final class HostObstacles {
                 .collect(Collectors.toSet());
     }
 
-    private static List<Served> served(Snapshot snapshot) {
-        return snapshot.proxies().stream()
+    private static HostObstacles running(Snapshot snapshot) {
+        List<Served> proxies = snapshot.proxies().stream()
                 .flatMap(status -> HostListeners.resolved(Stream.of(status.proxy()))
                         .map(proxy -> new Served(proxy, status.endpoints().collect(Collectors.toSet()))))
                 .toList();
+        return new HostObstacles(snapshot.settings().orElse(Settings.DEFAULT), proxies);
     }
 
     private static HostObstacles fixed(Desired desired) {

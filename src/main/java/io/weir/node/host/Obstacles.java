@@ -50,12 +50,12 @@ public final class Obstacles {
     }
 
     /**
-     * Returns one message for each host setting that blocks these services.
+     * Returns one problem for each host setting that blocks these services.
      *
      * @param paths the interface that leads to each target
      * @param catchesReplies whether the data path handles replies on an interface
      */
-    public List<String> of(List<Service> services, Map<Endpoint, String> paths, Predicate<String> catchesReplies) {
+    public List<Finding> of(List<Service> services, Map<Endpoint, String> paths, Predicate<String> catchesReplies) {
         Set<IpAddress> own = new HashSet<>();
         addresses.forEach(held -> own.add(held.address()));
         Set<String> found = new LinkedHashSet<>();
@@ -75,28 +75,29 @@ public final class Obstacles {
                 }
             }
         }
-        return found.stream().limit(MOST).toList();
+        return found.stream().limit(MOST).map(Finding::problem).toList();
     }
 
-    /** Returns advice if the firewall drops connections from peers on an interface. */
-    public Optional<String> ofPeers(String from, Family family, int port) {
+    /** Reports a firewall that drops connections from peers on an interface. */
+    public Optional<Finding> ofPeers(String from, Family family, int port) {
         return droppedInput(
                 "the calls of peers",
                 "tcp dport " + port,
                 FirewallPacket.input(family, "tcp", from, Optional.of(port)));
     }
 
-    /** Returns advice if the firewall drops VRRP advertisements, which would make both nodes take the VIPs. */
-    public Optional<String> ofAdverts(String from, Family family) {
+    /** Reports a firewall that drops VRRP advertisements, which would make both nodes take the VIPs. */
+    public Optional<Finding> ofAdverts(String from, Family family) {
         return droppedInput(
                 "VRRP adverts", "meta l4proto 112", FirewallPacket.input(family, "vrrp", from, Optional.empty()));
     }
 
-    private Optional<String> droppedInput(String what, String match, FirewallPacket packet) {
+    private Optional<Finding> droppedInput(String what, String match, FirewallPacket packet) {
         return firewall.flatMap(rules -> rules.dropping(packet))
                 .map(place ->
                         "the firewall (" + place + ") drops " + what + ": accept them there, as with nft insert rule "
-                                + place + " iifname \"" + packet.from() + "\" " + match + " accept");
+                                + place + " iifname \"" + packet.from() + "\" " + match + " accept")
+                .map(Finding::problem);
     }
 
     /**

@@ -32,8 +32,8 @@ record SourceObstacles(
     /** If a listener uses more ports than this, too few ports remain to use its VIP as a NAT source address. */
     private static final int MAX_PORTS = 32_768;
 
-    /** Returns one line for each problem that stops traffic. */
-    Stream<String> of(Proxy proxy, Set<Endpoint> targets, Predicate<String> catchesReplies) {
+    /** Returns the problems that stop traffic. */
+    Stream<Finding> of(Proxy proxy, Set<Endpoint> targets, Predicate<String> catchesReplies) {
         Stream<String> unseen = targets.stream()
                 .filter(target -> proxy.translatesSource() && paths.containsKey(target))
                 .map(paths::get)
@@ -48,7 +48,7 @@ record SourceObstacles(
                         reachedFromVip(proxy, targets),
                         foreignTunnelSources(proxy),
                         uses(proxy, targets).flatMap(use -> unusable(use, proxy, targets).stream()))
-                .flatMap(lines -> lines);
+                .flatMap(lines -> lines.map(Finding::problem));
     }
 
     /**
@@ -132,7 +132,7 @@ record SourceObstacles(
      *
      * @param moving supplies the addresses that keepalived moves, if its configuration is known
      */
-    Stream<String> risks(Proxy proxy, Set<Endpoint> targets, Supplier<Optional<Set<IpAddress>>> moving) {
+    Stream<Finding> risks(Proxy proxy, Set<Endpoint> targets, Supplier<Optional<Set<IpAddress>>> moving) {
         boolean hasPeer = settings.control().cluster().enabled()
                 || settings.control().vrrpNotifyFifo().isPresent();
         boolean isRouted = settings.bgp().enabled();
@@ -150,7 +150,7 @@ record SourceObstacles(
                         use -> "the source address " + use.address().orElseThrow() + " of " + proxy.name()
                                 + " does not move with the VIP, so its connections end at a failover: write :source-addresses with an address that keepalived moves");
         return Stream.of(fixed, unshared, missingHairpin(proxy, targets).stream())
-                .flatMap(lines -> lines);
+                .flatMap(lines -> lines.map(Finding::warning));
     }
 
     private boolean stays(SourceUse use, Set<Endpoint> targets, Optional<Set<IpAddress>> moving) {

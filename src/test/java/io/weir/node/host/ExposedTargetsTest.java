@@ -36,7 +36,8 @@ class ExposedTargetsTest {
                         Firewall.parse(rules.getBytes(StandardCharsets.UTF_8))::passes,
                         "",
                         Set.of("lo", "eth0", "eth1")::contains)
-                .of(List.of(new Service(listen, paths.keySet())), paths);
+                .of(List.of(new Service(listen, paths.keySet())), paths)
+                .map(Finding::text);
     }
 
     @Test

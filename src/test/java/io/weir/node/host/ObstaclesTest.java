@@ -49,8 +49,8 @@ class ObstaclesTest {
     }
 
     private static List<String> of(Listen listen, Endpoint target, boolean catchesReplies) throws IOException {
-        return host(Map.of())
-                .of(List.of(new Service(listen, Set.of(target))), Map.of(REMOTE, "eth1"), _ -> catchesReplies);
+        return Finding.texts(host(Map.of())
+                .of(List.of(new Service(listen, Set.of(target))), Map.of(REMOTE, "eth1"), _ -> catchesReplies));
     }
 
     @Test
@@ -109,9 +109,9 @@ class ObstaclesTest {
         List<Service> web = List.of(new Service(WEB, Set.of(REMOTE)));
         Map<String, String> ignoring = Map.of("ipv4/conf/all/arp_ignore", "0", "ipv4/conf/eth0/arp_ignore", "1");
         assertThat(host(ignoring).of(web, Map.of(), _ -> true))
-                .containsExactly(
+                .containsExactly(Finding.problem(
                         "net.ipv4.conf.eth0.arp_ignore keeps this host from answering ARP requests for 10.0.0.80 on"
-                                + " eth0, because lo has the address: set it to 0, or move the address to eth0");
+                                + " eth0, because lo has the address: set it to 0, or move the address to eth0"));
         assertThat(host(Map.of("ipv4/conf/eth0/arp_ignore", "0")).of(web, Map.of(), _ -> true))
                 .isEmpty();
         List<Service> elsewhere = List.of(new Service(listen("192.0.2.80", Set.of(Protocol.TCP)), Set.of(REMOTE)));

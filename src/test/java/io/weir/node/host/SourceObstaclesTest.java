@@ -67,11 +67,12 @@ class SourceObstaclesTest {
         }
 
         Stream<String> obstacles(boolean catchesReplies) {
-            return check().of(proxy(), Set.of(target), _ -> catchesReplies);
+            return check().of(proxy(), Set.of(target), _ -> catchesReplies).map(Finding::text);
         }
 
         Stream<String> risks(IpAddress... moving) {
-            return check().risks(proxy(), Set.of(target), () -> Optional.of(Set.of(moving)));
+            return check().risks(proxy(), Set.of(target), () -> Optional.of(Set.of(moving)))
+                    .map(Finding::text);
         }
     }
 
