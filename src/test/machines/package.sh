@@ -85,7 +85,7 @@ lb cp /etc/weir/weir.edn /shared/good.edn
 lb sed -i -e 's,:health-check-enabled,:metrics {:enabled true :port 90} :cluster {:enabled true :insecure true :bind-address "192.0.2.77"} &,' \
     -e 's,false :path "/var/log/weir,true :path "/var/log,' /etc/weir/weir.edn
 ! lb weir check >"$SHARED/log" 2>&1 || fail "weir check misses what stops the service"
-for found in "may not listen on :port 90" "no address of this host" "cannot write /var/log/access.log"; do
+for found in "may not listen on :port 90" "not an address of this host" "cannot write /var/log/access.log"; do
     grep "$found" "$SHARED/log" || fail "weir check does not say '$found': $(<"$SHARED/log")"
 done
 lb cp /shared/good.edn /etc/weir/weir.edn

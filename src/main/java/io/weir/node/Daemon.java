@@ -137,7 +137,7 @@ public final class Daemon implements RunningNode, Configurations {
         if (lines.isEmpty()) {
             file.remove();
         } else {
-            file.update(lines, "'weir doctor' misses problems of the configuration");
+            file.update(lines, "'weir doctor' will not show configuration problems");
         }
     }
 

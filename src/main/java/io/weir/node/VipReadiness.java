@@ -168,7 +168,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         BgpStatus bgp = bgp();
         boolean speaksVrrp = HeldVips.speaksVrrp();
         if (speaksVrrp && hasVips()) {
-            return Optional.of("keepalived still has the VIPs: its file needs the script weir-ready, or stop it");
+            return Optional.of("keepalived still has the VIPs: track the script weir-ready in its configuration, or stop keepalived");
         }
         if (bgp.vips().stream().anyMatch(vip -> vip.isAnnounced() || bgp.isExported(vip))) {
             return Optional.of("BIRD still announces VIPs: see 'birdc show route'");

@@ -49,7 +49,7 @@ class DoctorLabTest {
                             "eth0 (veth) as tc",
                             "the clock is",
                             "open files of weir")
-                    .doesNotContain("cannot look");
+                    .doesNotContain("cannot check");
             assertThat(lb.run("curl -sS --noproxy '*' http://127.0.0.1:9090/metrics")
                             .lines()
                             .filter(line -> line.startsWith("lb_cluster_refused_total")))
@@ -76,18 +76,18 @@ class DoctorLabTest {
             assertThat(end.status()).isEqualTo(1);
             assertThat(String.join("\n", end.output()))
                     .contains(
-                            "the peer 10.0.0.251:7946 has another keyring",
+                            "the peer 10.0.0.251:7946 has a different keyring",
                             "the peer 10.0.0.1:7946 does not answer",
-                            "runs with other keys than its keyring has now",
+                            "has not loaded the current keys of its keyring",
                             "ip address del 10.0.0.80/32 dev eth0",
                             "the VIP 10.0.0.81 of web is missing in " + lab.file("keepalived.conf"),
                             "through this host, which is the backup",
-                            "switched forwarding off",
+                            "IP forwarding is off",
                             "the listener on 10.0.0.80:80 has no target",
                             "the route of a.test has no target",
                             "-2 is down",
                             "drops VRRP adverts",
-                            "drops the calls of peers");
+                            "drops connections from peers");
         }
     }
 

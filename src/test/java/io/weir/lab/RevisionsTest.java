@@ -300,7 +300,7 @@ class RevisionsTest {
 
         NODES[1].await(line -> line.contains("outage config_unsaved"));
         NODES[2].await(line -> line.contains("outage config_differs"));
-        Await.until("the status says so", () -> api(2, "status", "").contains("lb-1 serves something else"));
+        Await.until("the status says so", () -> api(2, "status", "").contains("lb-1 has a different configuration"));
         assertThat(HOSTS[2].run("curl -sS http://127.0.0.1:9090/metrics"))
                 .contains("lb_outages{kind=\"config_differs\"} 1");
         assertThat(weir(1, "cluster", "diff")).containsPattern("-> lb-2:\n.*mail.*\n.*-> its own file:\n.*mail");

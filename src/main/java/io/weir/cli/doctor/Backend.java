@@ -60,7 +60,7 @@ record Backend(Endpoint endpoint, Proxy proxy) {
             return neighbours.isUnresolved(endpoint.address().bytes())
                     ? Optional.of(problem(this + " does not answer "
                             + (endpoint.address().family() == Family.V4 ? "ARP" : "neighbour discovery")
-                            + ": start its host, or look at its address, cable and VLAN"))
+                            + ": start its host, or check its address, cable and VLAN"))
                     : Optional.empty();
         }
     }

@@ -44,7 +44,7 @@ public final class BackendChecks {
                 .forEach(answer -> answer.join().ifPresent(findings::add));
         if (backends.size() > MAX_BACKENDS) {
             findings.add(warning("only " + MAX_BACKENDS + " of " + backends.size()
-                    + " backends were asked: 'weir health' knows of all"));
+                    + " backends were tested: 'weir health' lists all"));
         }
         return findings;
     }
@@ -78,7 +78,7 @@ public final class BackendChecks {
         if (refusal.isPresent()) {
             return Optional.of(backend.unresolved()
                     .orElse(problem(
-                            backend + " does not answer (" + refusal.get() + "): start it, or look at its firewall")));
+                            backend + " does not answer (" + refusal.get() + "): start it, or check its firewall")));
         }
         reached.add(backend);
         return connects ? Optional.of(good(backend + " answers")) : Optional.empty();

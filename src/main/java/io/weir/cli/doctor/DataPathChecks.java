@@ -36,8 +36,8 @@ public final class DataPathChecks {
             Reason.TABLE_FULL, "raise :max-connections",
             Reason.NO_ROOM, "raise :max-connections",
             Reason.NO_ROUTE, "add a route to each backend",
-            Reason.REPLY_UNPROVEN, "let backends answer by the interface that leads to them",
-            Reason.REDIRECT_LOST, "give the cards more or longer queues (ethtool -L, -G)");
+            Reason.REPLY_UNPROVEN, "make backends reply through the interface that leads to them",
+            Reason.REDIRECT_LOST, "give the NICs more or longer queues (ethtool -L, -G)");
 
     private DataPathChecks() {}
 
@@ -54,7 +54,7 @@ public final class DataPathChecks {
             if (pinned == null || modes.isEmpty()) {
                 return List.of(
                         problem(
-                                "no data path is attached: start weir (systemctl start weir); if it ends again, 'journalctl -u weir' says why"));
+                                "no data path is attached: start weir (systemctl start weir); if it exits again, see 'journalctl -u weir'"));
             }
             findings.addAll(interfaces(desired, modes));
             findings.addAll(HostObstacles.of(desired, modes.keySet()));
@@ -62,7 +62,7 @@ public final class DataPathChecks {
                     Objects.requireNonNull(pinned.counters().tables().get("flows")),
                     pinned.counters().packetsByReason()));
             if (PinLock.holder(pinPath).isEmpty()) {
-                findings.add(warning("no weir runs, so backends are not checked: systemctl start weir"));
+                findings.add(warning("weir is not running, so backends are not checked: systemctl start weir"));
             }
             return findings;
         }
@@ -99,7 +99,7 @@ public final class DataPathChecks {
                 .flatMap(proxy -> proxy.listen().interfaces().stream())
                 .filter(name -> !modes.containsKey(name))
                 .forEach(name -> findings.add(problem("the data path is not attached to " + name
-                        + ": 'weir status' says why, or 'weir reload' takes up a changed configuration")));
+                        + ": 'weir status' says why, or 'weir reload' applies a changed configuration")));
         for (NetworkLink link : NetworkLink.all()) {
             XdpMode mode = modes.get(link.name());
             if (mode != null) {
@@ -109,7 +109,7 @@ public final class DataPathChecks {
                         NetworkInterfaces.driver(link.name()),
                         NetworkInterfaces.mergesSegments(link.name())));
             } else if (link.name().matches("weir-[0-9a-f]{8}-[0-3]") && !link.isUp()) {
-                findings.add(warning("early fragments or silent clients wait in vain while Weir's interface "
+                findings.add(warning("early fragments or silent clients are not handled while Weir's interface "
                         + link.name() + " is down: ip link set " + link.name() + " up"));
             }
         }
@@ -120,7 +120,7 @@ public final class DataPathChecks {
         String card = link.name() + driver.map(name -> " (" + name + ")").orElse("");
         if (!link.isUp()) {
             return problem(
-                    card + " is down or has no carrier: ip link set " + link.name() + " up, or look at its cable");
+                    card + " is down or has no carrier: ip link set " + link.name() + " up, or check its cable");
         }
         if (mergesSegments) {
             return warning(card + " merges segments by LRO, which the kernel does not forward: ethtool -K "
@@ -129,7 +129,7 @@ public final class DataPathChecks {
         return good(
                 "the data path is attached to " + card + " as " + mode.name().toLowerCase(Locale.ROOT)
                         + (mode != XdpMode.NATIVE && link.bus().isPresent()
-                                ? "; 'weir status -v' says why not as native, which is faster"
+                                ? "; 'weir status -v' shows why the faster native mode is not used"
                                 : ""));
     }
 
@@ -137,11 +137,11 @@ public final class DataPathChecks {
     static List<Finding> counts(Table flows, Map<Reason, Long> verdicts) {
         List<Finding> findings = new ArrayList<>();
         findings.add(KernelChecks.limit(
-                "places for connections", flows.entries() / 2, flows.capacity() / 2, "raise :max-connections"));
+                "connection slots", flows.entries() / 2, flows.capacity() / 2, "raise :max-connections"));
         verdicts.forEach((reason, packets) -> {
             if (REMEDIES.containsKey(reason)) {
                 findings.add(warning(Plural.of(packets, "packet was", "packets were") + " counted as " + reason.text()
-                        + ": if that still rises in 'weir status', " + REMEDIES.get(reason)));
+                        + ": if that count still rises in 'weir status', " + REMEDIES.get(reason)));
             }
         });
         return findings;

@@ -49,8 +49,7 @@ public final class Doctor {
         check("the kernel", kernel::features);
         if (!isPrivileged) {
             findings.add(warning(
-                    "this user may not look at the data path, routes back and processes of others, so these are left"
-                            + " out: run it with sudo"));
+                    "this user may not inspect the data path, return routes and other users' processes, so these checks are skipped: run it with sudo"));
         }
         attempt(
                 "the configuration",
@@ -65,7 +64,7 @@ public final class Doctor {
         try {
             part.run();
         } catch (RuntimeException failed) {
-            findings.add(warning("cannot look at " + what + ": "
+            findings.add(warning("cannot check " + what + ": "
                     + Optional.ofNullable(failed.getMessage()).orElse(failed.toString())
                     + (isPrivileged ? "" : "; run it with sudo")));
         }
@@ -93,7 +92,7 @@ public final class Doctor {
             findings.add(problem("nothing is served: the configuration has no proxy; 'weir setup' writes one"));
             return;
         }
-        attempt("what the host lacks", () -> host(desired));
+        attempt("the host's requirements", () -> host(desired));
         BackendChecks backends = new BackendChecks(desired, network);
         VipChecks vips = new VipChecks(desired, network.addresses());
         if (isPrivileged) {
@@ -116,7 +115,7 @@ public final class Doctor {
         }
         check("backends", backends::answers);
         if (isPrivileged) {
-            check("routes back", () -> backends.routesBack(Vrrp.of(desired)));
+            check("return routes", () -> backends.routesBack(Vrrp.of(desired)));
             check("ARP for the VIPs", backends::arpForVips);
         }
         check("limits", () -> kernel.limits(node(desired)));

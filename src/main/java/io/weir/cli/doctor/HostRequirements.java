@@ -85,7 +85,7 @@ public final class HostRequirements {
             return TrialLoad.of(HostListeners.resolved(desired), ObjectFiles.shipped());
         } catch (DataplaneException failed) {
             String why = String.valueOf(failed.getMessage()).lines().findFirst().orElse("");
-            return new TrialLoad(List.of(), List.of("cannot try whether the kernel takes the programs: " + why));
+            return new TrialLoad(List.of(), List.of("cannot test whether the kernel accepts the BPF programs: " + why));
         }
     }
 
@@ -93,13 +93,12 @@ public final class HostRequirements {
     private static List<String> unusableLocations(Settings settings) {
         List<String> missing = new ArrayList<>();
         if (!Pins.wouldLieInBpfFileSystem(settings.pinPath())) {
-            missing.add("the pin path " + settings.pinPath() + " does not lie in a BPF file system, which 'mount -t bpf"
-                    + " bpf /sys/fs/bpf' makes there");
+            missing.add("the pin path " + settings.pinPath() + " does not lie in a BPF file system: mount one with 'mount -t bpf bpf /sys/fs/bpf'");
         }
         ListeningAddress.of(settings.control()).stream()
                 .filter(listening -> !listening.isOfThisHost())
                 .forEach(foreign -> missing.add(foreign.addressKey() + " of " + foreign.section() + " is "
-                        + foreign.address() + ", which is no address of this host: write one that 'ip address' lists"));
+                        + foreign.address() + ", which is not an address of this host: use one that 'ip address' lists"));
         Cluster cluster = settings.control().cluster();
         if (cluster.enabled()) {
             refusal(IllegalStateException.class, () -> Membership.requireHost(cluster))

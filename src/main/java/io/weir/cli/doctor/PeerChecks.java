@@ -45,7 +45,7 @@ public final class PeerChecks {
     private Finding peer(PeerAddress address) {
         String peer = "the peer " + address;
         String copy = cluster.keyringFile()
-                        .map(file -> "copy " + file + " of one node to all others")
+                        .map(file -> "copy " + file + " from one node to all others")
                         .orElse("give all nodes the same :keyring-file")
                 + ", then 'weir reload' on each";
         return switch (TestHandshake.to(address, cluster.bindAddress(), security)) {
@@ -54,10 +54,10 @@ public final class PeerChecks {
                 good(peer + " answers as " + answered.node().name()
                         + (cluster.keyringFile().isPresent() ? ", and has our key" : ""));
             case TestHandshake.Answered _ ->
-                warning(peer + " lacks the first key of our keyring: before another is taken out, " + copy);
+                warning(peer + " lacks the first key of our keyring: before you remove a key, " + copy);
             case TestHandshake.Refused refused
             when refused.refusal() == LinkRefusal.NO_KEY ->
-                problem(peer + " has another keyring, so no connections are shared: " + copy);
+                problem(peer + " has a different keyring, so no connections are shared: " + copy);
             case TestHandshake.Refused refused -> problem(peer + " " + refused.why());
             case TestHandshake.Unreachable silent ->
                 problem(peer + " does not answer (" + silent.why()
@@ -70,7 +70,7 @@ public final class PeerChecks {
         IpAddress bind = cluster.bindAddress();
         String loopback = bind.family() == Family.V4 ? "127.0.0.1" : "::1";
         PeerAddress own = new PeerAddress(bind.isUnspecified() ? loopback : bind.toString(), cluster.bindPort());
-        String stale = "the weir on this host runs with other keys than its keyring has now: weir reload";
+        String stale = "the weir on this host has not loaded the current keys of its keyring: weir reload";
         return switch (TestHandshake.to(own, bind, security)) {
             case TestHandshake.Answered answered -> answered.hasFirstKey() ? List.of() : List.of(warning(stale));
             case TestHandshake.Refused refused ->

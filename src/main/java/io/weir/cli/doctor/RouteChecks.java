@@ -103,14 +103,14 @@ final class RouteChecks {
         if (!someComeBack
                 && !backend.hasTcp()
                 && trial.direct().filter(arrivals::containsKey).isEmpty()) {
-            return backend.unresolved().orElseGet(() -> unknown(backend, "it is silent to TCP"));
+            return backend.unresolved().orElseGet(() -> unknown(backend, "it does not respond to TCP"));
         }
         if (vrrp.standsBy(backend.proxy(), addresses)) {
             return someComeBack && vrrp.isBackupOfAll()
                     ? problem(
                             backend
                                     + " answers clients through this host, which is the backup: make the address that moves with the VIP its default gateway")
-                    : good(backend + " is reached; 'weir doctor' on the node with the VIP sees its route back");
+                    : good(backend + " is reached; 'weir doctor' on the node with the VIP can test its return route");
         }
         if (trial.clients().isEmpty()) {
             return unknown(backend, "this host has neither a default route nor another network for clients");
@@ -124,7 +124,7 @@ final class RouteChecks {
         String text = backend + " answers clients such as " + clients.getFirst()
                 + " through another router, or not at all: make "
                 + (vrrp.isUsed() ? "the address that moves with the VIP" : "this host")
-                + " its default gateway; 'ip route get " + clients.getFirst() + "' there shows the way";
+                + " its default gateway; 'ip route get " + clients.getFirst() + "' on the backend shows the route";
         // Report only a warning if the routing may be intended. A service may have no clients behind routers, and with
         // ECMP the reply may have gone through a peer node.
         boolean mayBeIntended = othersComeBack || DISTANT.containsAll(clients) || (hasPeers && !vrrp.isUsed());
@@ -143,7 +143,7 @@ final class RouteChecks {
     }
 
     private static Finding unknown(Backend backend, String why) {
-        return warning("cannot see the route back of " + backend + ", as " + why
-                + ": 'ip route get CLIENT' there must lead through this host");
+        return warning("cannot test the return route of " + backend + ", because " + why
+                + ": 'ip route get CLIENT' on the backend must lead through this host");
     }
 }

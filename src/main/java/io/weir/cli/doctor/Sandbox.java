@@ -40,13 +40,13 @@ final class Sandbox {
             return Optional.empty();
         }
         if (Files.notExists(file)) {
-            return Optional.of("the service finds no file " + file + ": create it, or correct its path");
+            return Optional.of("the service cannot find " + file + ": create it, or correct its path");
         }
         return hiddenBy(file)
                 .map(setting ->
                         "the service does not see " + file + " (" + setting + " in its unit): move it to /etc/weir")
                 .or(() -> Optional.of("the service's user " + user + " may not read " + file + ": chgrp " + user + " "
-                                + file + " && chmod g+r " + file + ", and let it enter the directories above")
+                                + file + " && chmod g+r " + file + ", and give that user access to the parent directories")
                         .filter(_ -> isDenied("-r", file)));
     }
 
@@ -66,7 +66,7 @@ final class Sandbox {
     /** Returns an error message if the path exists and the service's user may not write to it. */
     Optional<String> denied(Path path) {
         return Optional.of("the service's user " + user + " may not write to " + path
-                        + ": give it to that user, or choose another place")
+                        + ": make that user its owner, or choose another path")
                 .filter(_ -> Files.exists(path) && isDenied("-w", path));
     }
 
@@ -83,11 +83,10 @@ final class Sandbox {
         if (address.port() < unprivileged
                 && !user.equals("root")
                 && !properties.apply("AmbientCapabilities").contains("cap_net_bind_service")) {
-            return Optional.of("the service's user " + user + " may not listen on " + port + ": write one from "
-                    + unprivileged + " on");
+            return Optional.of("the service's user " + user + " may not listen on " + port + ": use port " + unprivileged + " or higher");
         }
         List<String> listeners = listeners(address.port());
-        return Optional.of("another program listens on " + port + ": write another port; 'ss -ltnp' names the program")
+        return Optional.of("another program listens on " + port + ": use another port; 'ss -ltnp' names the program")
                 .filter(_ -> !listeners.isEmpty() && !listeners.contains(properties.apply("UID")) && !address.isFree());
     }
 

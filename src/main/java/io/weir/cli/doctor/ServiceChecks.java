@@ -118,14 +118,14 @@ public final class ServiceChecks {
                     .ifPresent(
                             _ -> findings.add(
                                     warning(
-                                            "the service may not ask BIRD for its sessions: usermod -aG bird weir, then systemctl restart weir")));
+                                            "the service may not query BIRD's sessions: usermod -aG bird weir, then systemctl restart weir")));
         }
         return findings.isEmpty() ? List.of(good("the service can read its files, and starts at boot")) : findings;
     }
 
     private Optional<Finding> notAtBoot(String service, String consequence) {
         return property(service, "UnitFileState").equals("disabled")
-                ? Optional.of(warning(service + " does not start at boot, so after the next one " + consequence
+                ? Optional.of(warning(service + " does not start at boot, so after a reboot " + consequence
                         + ": systemctl enable " + service))
                 : Optional.empty();
     }

@@ -72,7 +72,7 @@ public final class VipChecks {
                 findings.add(problem(UnansweredAddresses.text(vip)));
             } else if (!mayBeGiven) {
                 findings.add(warning(vip + " of " + proxy.name()
-                        + " is no address of this host: unless routers lead it here, ip address add " + vip + "/"
+                        + " is not an address of this host: unless it is routed here, ip address add " + vip + "/"
                         + vip.family().bits() + " dev "
                         + proxy.listen().interfaces().stream().findFirst().orElse("IFACE")));
             }
@@ -99,7 +99,7 @@ public final class VipChecks {
         findings.addAll(bfd(established));
         vips().forEach((vip, proxy) -> findings.add(
                 announced.contains(vip)
-                        ? good("BIRD is to announce " + vip + " of " + proxy.name())
+                        ? good("BIRD is asked to announce " + vip + " of " + proxy.name())
                         : warning(vip + " of " + proxy.name() + " is not announced: 'weir status' says why")));
         return findings;
     }
@@ -155,7 +155,7 @@ public final class VipChecks {
         }
         if (process.isEmpty()) {
             return List.of(
-                    problem("keepalived does not run, so this host gets no VIP: systemctl enable --now keepalived"
+                    problem("keepalived is not running, so this host gets no VIP: systemctl enable --now keepalived"
                             + (Files.exists(Path.of("/usr/sbin/keepalived")) ? "" : ", after apt install keepalived")));
         }
         KeepalivedFile file = HeldVips.fileOf(process.get());
@@ -218,7 +218,7 @@ public final class VipChecks {
         });
         fifo().filter(fifo -> file.isUnderstood() && !file.fifos().contains(fifo))
                 .ifPresent(fifo ->
-                        findings.add(warning("keepalived does not tell weir who has the VIPs: add 'vrrp_notify_fifo "
+                        findings.add(warning("keepalived does not report its VRRP state to weir: add 'vrrp_notify_fifo "
                                 + fifo + "' to global_defs in " + file.path() + ", and restart keepalived")));
         announcements(file).ifPresent(findings::add);
         file.instances().forEach((address, instance) -> {
@@ -226,7 +226,7 @@ public final class VipChecks {
             if (role == null) {
                 findings.add(
                         warning(
-                                "weir knows no role of the VRRP instance " + instance
+                                "weir does not know the role of the VRRP instance " + instance
                                         + ", so an address that was added by hand is not seen: start weir, or if it runs, see 'weir status'"));
                 return;
             }
@@ -245,8 +245,8 @@ public final class VipChecks {
     private static Optional<Finding> announcements(KeepalivedFile file) {
         return Optional.of(String.join(", ", file.withoutRefresh()))
                 .filter(instances -> !instances.isEmpty())
-                .map(instances -> warning("keepalived does not repeat the announcements of " + instances
-                        + ", so after two masters neighbours may stay with the backup: add 'vrrp_garp_master_refresh 2'"
+                .map(instances -> warning("keepalived does not repeat the gratuitous ARP of " + instances
+                        + ", so after a split brain neighbours may keep sending to the backup: add 'vrrp_garp_master_refresh 2'"
                         + " to global_defs in " + file.path() + " on each node, and restart keepalived"));
     }
 
@@ -254,11 +254,11 @@ public final class VipChecks {
         String what = "the VIP " + vip + " of " + proxy.name();
         if (!file.isUnderstood()) {
             return warning(what + " is not found in " + file.path()
-                    + ", whose parameters and conditions are not followed here: see that a virtual_ipaddress has it");
+                    + ", whose variables and conditions weir does not expand: check that a virtual_ipaddress lists it");
         }
         String text = what + " is missing in " + file.path()
                 + ", so it does not move: add it to virtual_ipaddress on each node, and restart keepalived";
-        return isOnLink(vip) ? problem(text) : warning(text + ", unless routers lead it to an address that moves");
+        return isOnLink(vip) ? problem(text) : warning(text + ", unless it is routed to an address that moves");
     }
 
     private Optional<Finding> misplaced(IpAddress address, String instance, VipRole role) {
@@ -272,7 +272,7 @@ public final class VipChecks {
                 .map(held ->
                         problem("this host has " + address + state + ", so two hosts answer for it: ip address del "
                                 + address + "/" + held.network().prefixLength() + " dev " + held.interfaceName()
-                                + ", and take it out of the network configuration"));
+                                + ", and remove it from the network configuration"));
     }
 
     /** Checks that the firewall accepts VRRP adverts. An instance's first VIP decides between IPv4 and IPv6. */

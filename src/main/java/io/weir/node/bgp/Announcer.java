@@ -56,7 +56,7 @@ public final class Announcer implements AutoCloseable {
             routes = routes.or(() -> Optional.of(new Announcements(pinPath)));
             update(routes.orElseThrow());
         } catch (RuntimeException failed) {
-            String problem = "the VIPs cannot be given to BIRD, which is tried again: " + failed.getMessage();
+            String problem = "cannot pass the VIPs to BIRD, trying again: " + failed.getMessage();
             status = new BgpStatus(status.vips(), status.sessions(), Optional.of(problem));
         }
     }

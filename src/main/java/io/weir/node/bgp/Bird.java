@@ -136,7 +136,7 @@ public final class Bird {
 
     private static String advice(Path socket, IOException failed) {
         if (Files.exists(socket) && !Files.isWritable(socket)) {
-            return "this user may not ask BIRD at " + socket
+            return "this user may not query BIRD at " + socket
                     + ", so its sessions are not known: usermod -aG bird weir, then systemctl restart weir";
         }
         return "BIRD does not answer at " + socket + " ("
@@ -158,7 +158,7 @@ public final class Bird {
             }
             text.append(line.replaceFirst("^(\\d{4}-| )", "")).append('\n');
         }
-        throw new EOFException("it hung up");
+        throw new EOFException("connection closed");
     }
 
     static List<String> hosts(String routes) {

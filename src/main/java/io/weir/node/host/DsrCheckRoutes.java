@@ -41,7 +41,7 @@ public record DsrCheckRoutes(CheckTable table) {
                 .map(Network.Held::address)
                 .filter(own -> own.family() == vip.family() && !own.equals(vip) && !own.isLinkLocal())
                 .findFirst()
-                .orElseThrow(() -> new BindException("this host has no address from which to ask the VIP " + vip
+                .orElseThrow(() -> new BindException("this host has no address from which to check the VIP " + vip
                         + ": give " + interfaces.stream().findFirst().orElse("an interface") + " one of that family"));
     }
 }

@@ -66,7 +66,7 @@ public final class ExposedTargets {
             boolean hasRules = chains.stream().anyMatch(NetfilterChains.Chain::hasRules);
             return new ExposedTargets(
                     _ -> isOpen,
-                    hasRules ? "unless a firewall rule stops them (nft cannot be asked), " : "",
+                    hasRules ? "unless a firewall rule stops them (nft cannot list the rules), " : "",
                     interfaces);
         } catch (KernelException notPermitted) {
             return new ExposedTargets(_ -> false, "", interfaces);
@@ -117,7 +117,7 @@ public final class ExposedTargets {
         int more = exposed.size() - MAX_LISTED;
         return Finding.warning(proviso + "hosts on " + String.join(", ", from) + " reach every port of " + targets
                 + (more > 0 ? " and " + more + " more" : "")
-                + " past the listeners, because Weir has this host forward: set :protect-targets true, or use the firewall rules in"
+                + " past the listeners, because Weir enables IP forwarding: set :protect-targets true, or use the firewall rules in"
                 + " /usr/share/doc/weir/docs/firewall.md");
     }
 }

@@ -59,7 +59,7 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
                 .map(setting -> new Outage(
                         Outage.Kind.FORWARDING_OFF,
                         "net/" + setting.getKey(),
-                        "somebody has switched forwarding off: sysctl -w net/" + setting.getKey() + "=1",
+                        "IP forwarding is off: sysctl -w net/" + setting.getKey() + "=1",
                         setting.getValue()))
                 .toList();
     }

@@ -112,7 +112,7 @@ public final class HostObstacles {
         try {
             return Finding.texts(check.get());
         } catch (RuntimeException failed) { // for example, too many open files, or an unreadable configuration
-            return List.of("cannot look for settings of this host that stop traffic: " + failed.getMessage());
+            return List.of("cannot check this host for settings that block traffic: " + failed.getMessage());
         }
     }
 

@@ -74,7 +74,7 @@ public final class NextHopWatch implements AutoCloseable {
                     .filter(hop -> links.contains(hop.interfaceIndex()))
                     .collect(Collectors.toSet()));
         } catch (RuntimeException failed) {
-            LOG.warn("cannot keep the MAC addresses of next hops known, trying again: {}", failed.toString());
+            LOG.warn("cannot resolve the MAC addresses of next hops, trying again: {}", failed.toString());
         }
     }
 

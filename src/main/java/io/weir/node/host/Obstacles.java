@@ -81,7 +81,7 @@ public final class Obstacles {
     /** Reports a firewall that drops connections from peers on an interface. */
     public Optional<Finding> ofPeers(String from, Family family, int port) {
         return droppedInput(
-                "the calls of peers",
+                "connections from peers",
                 "tcp dport " + port,
                 FirewallPacket.input(family, "tcp", from, Optional.of(port)));
     }
@@ -103,7 +103,7 @@ public final class Obstacles {
     /**
      * Traffic that the firewall must accept.
      *
-     * @param what a description for the message, such as "what clients send to the target 127.0.0.1:8080"
+     * @param what a description for the message, such as "client traffic to the target 127.0.0.1:8080"
      * @param rule an nft rule that would accept the traffic
      * @param packet builds a sample packet for a protocol name
      */
@@ -115,7 +115,7 @@ public final class Obstacles {
                 target.address().family() == Family.V6 && target.address().isLoopback();
         String by = isByLoopback ? "lo" : from;
         return new Need(
-                "what clients send to the target " + target + " on this host",
+                "client traffic to the target " + target + " on this host",
                 "iifname \"" + by + "\" PROTOCOL dport " + ports(listen, target) + " accept",
                 protocol -> FirewallPacket.input(
                         target.address().family(),
@@ -127,7 +127,7 @@ public final class Obstacles {
     /** Describes a target's replies. conntrack never sees the requests, so it classifies TCP replies as invalid. */
     private static Need replying(String by, Listen listen, String to, Endpoint target) {
         return new Need(
-                "the replies of the target " + target + ", which the data path does not take on " + by,
+                "the replies of the target " + target + ", which the data path does not handle on " + by,
                 "iifname \"" + by + "\" PROTOCOL sport " + ports(listen, target) + " accept",
                 protocol -> new FirewallPacket(
                         "forward",

@@ -46,7 +46,7 @@ public final class PinLock implements AutoCloseable {
         } catch (AccessDeniedException e) {
             throw new IllegalStateException(
                     "cannot write " + e.getMessage()
-                            + ": run it as root, or give this user the directory with its files" + " (chown -R USER "
+                            + ": run it as root, or make this user the owner of the directory (chown -R USER "
                             + OwnFiles.RUN + ")",
                     e);
         } catch (IOException e) {
@@ -63,7 +63,7 @@ public final class PinLock implements AutoCloseable {
         } catch (AccessDeniedException e) {
             throw new IllegalStateException(
                     "this user cannot reach the pin path " + pinPath
-                            + ": run it as root, or let this user through (chmod" + " go+x " + pinPath.getParent()
+                            + ": run it as root, or give this user access (chmod go+x " + pinPath.getParent()
                             + ")",
                     e);
         } catch (IOException e) {

@@ -40,7 +40,7 @@ record SourceObstacles(
                 .filter(catchesReplies.negate())
                 .sorted()
                 .distinct()
-                .map(name -> "the targets of " + proxy.name() + " answer its source addresses on " + name
+                .map(name -> "the targets of " + proxy.name() + " reply to its source addresses on " + name
                         + ", where the data path is not attached: add it to :reply-interfaces");
         return Stream.of(
                         unseen,
@@ -62,7 +62,7 @@ record SourceObstacles(
                                 .flatMap(target -> routes.apply(target).stream())
                                 .anyMatch(route -> route.source().equals(vip)))
                 .map(vip -> "this host reaches the targets of " + proxy.name() + " from the VIP " + vip
-                        + ", which is theirs too, so checks and tunnels fail: give it another address there"
+                        + ", which the targets also have, so checks and tunnels fail: give this host another address in their network"
                         + (vip.family() == IpAddress.Family.V6 ? ", and add the VIP with preferred_lft 0" : ""));
     }
 
@@ -74,7 +74,7 @@ record SourceObstacles(
         return proxy.sourceAddresses(settings).stream()
                 .filter(source -> proxy.hasTunnel() && !host.has(source))
                 .map(source -> "the tunnels of " + proxy.name() + " come from " + source
-                        + ", which is no address of this host: add it, or take it out of :source-addresses");
+                        + ", which is not an address of this host: add it, or remove it from :source-addresses");
     }
 
     /**
@@ -91,7 +91,7 @@ record SourceObstacles(
                 .sorted()
                 .limit(1)
                 .map(target -> "the target " + target + " of " + proxy.name()
-                        + " is behind a router, so its MAC address does not reach it: write :encapsulation :ipip");
+                        + " is behind a router, so it cannot be reached by MAC address: write :encapsulation :ipip");
     }
 
     private Stream<SourceUse> uses(Proxy proxy, Set<Endpoint> targets) {
@@ -103,7 +103,7 @@ record SourceObstacles(
         IpAddress address = use.address().orElseThrow();
         if (!host.has(address) && targets.stream().map(Endpoint::address).anyMatch(address::equals)) {
             return Optional.of("the source address " + address + " of " + proxy.name()
-                    + " is that of a target: write one that belongs to this host");
+                    + " is the address of a target: use one that belongs to this host");
         }
         int listening = proxy.listen().ports().stream()
                 .mapToInt(ports -> ports.last() - ports.first() + 1)
@@ -122,7 +122,7 @@ record SourceObstacles(
                 .filter(_ -> use.origin() == Origin.LISTED && serves && !host.has(address))
                 .flatMap(host::linkOf)
                 .map(name -> "the source address " + address + " of " + proxy.name()
-                        + " is no address of this host, so its targets cannot answer: ip address add " + address + "/"
+                        + " is not an address of this host, so its targets cannot reply: ip address add " + address + "/"
                         + address.family().bits() + " dev " + name
                         + ", or in a pair add it to keepalived's virtual_ipaddress");
     }
@@ -177,6 +177,6 @@ record SourceObstacles(
                                 .stream())
                 .findFirst()
                 .map(network -> "clients in " + network + " are not served by " + proxy.name()
-                        + ", because its targets there answer them directly: write :hairpin true");
+                        + ", because its targets in that network reply to them directly: write :hairpin true");
     }
 }

@@ -48,6 +48,6 @@ public final class UnansweredAddresses {
 
     public static String text(IpAddress vip) {
         return "neither this host nor a neighbour answers for the VIP " + vip
-                + ": add it where it belongs, or restart keepalived on the master. If routers lead it here, add it to lo";
+                + ": add it where it belongs, or restart keepalived on the master. If it is routed here, add it to lo";
     }
 }

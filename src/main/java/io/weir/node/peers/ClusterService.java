@@ -273,7 +273,7 @@ public final class ClusterService implements AutoCloseable {
 
     private Optional<String> missing() {
         if (!facts.isReady()) {
-            return Optional.of("what peers know of targets is not drawn yet");
+            return Optional.of("the target state of the peers is not synchronised yet");
         }
         Optional<String> unfetched = revisions.get();
         if (unfetched.isPresent()) {
@@ -287,7 +287,7 @@ public final class ClusterService implements AutoCloseable {
                                 .map(known -> known.linked() && known.inSync())
                                 .orElse(false))
                 .findFirst()
-                .map(peer -> "the connections of " + membership.nameOf(peer) + " are not drawn yet")
+                .map(peer -> "the connections of " + membership.nameOf(peer) + " are not synchronised yet")
                 .or(() -> flows.isPresent() && membership.present().size() > 1 ? orphans.obstacle() : Optional.empty());
     }
 
@@ -295,7 +295,7 @@ public final class ClusterService implements AutoCloseable {
         return askPeers()
                 .holderOfOrphans(membership.self(), replication())
                 .map(peer ->
-                        membership.nameOf(peer) + " holds connections of an absent node, which are not divided yet");
+                        membership.nameOf(peer) + " holds connections of an absent node, which no node has taken over yet");
     }
 
     /**

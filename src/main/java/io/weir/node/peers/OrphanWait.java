@@ -14,7 +14,7 @@ final class OrphanWait {
 
     private static final long ASK_AGAIN_MILLIS = 250;
     private static final Optional<String> UNASKED =
-            Optional.of("the peers have not yet said whose connections they hold");
+            Optional.of("the peers have not yet reported whose connections they hold");
 
     private final Supplier<Optional<String>> ask;
     private CompletableFuture<Optional<String>> question = CompletableFuture.completedFuture(UNASKED);
@@ -33,7 +33,7 @@ final class OrphanWait {
             question = CompletableFuture.supplyAsync(
                             ask,
                             CompletableFuture.delayedExecutor(delay, TimeUnit.MILLISECONDS, Thread.ofVirtual()::start))
-                    .exceptionally(failed -> Optional.of("the peers cannot be asked: " + failed));
+                    .exceptionally(failed -> Optional.of("cannot query the peers: " + failed));
         }
         return question.getNow(lastAnswer);
     }

@@ -385,7 +385,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 ? Optional.of("this node has no revision yet: it waits for a peer, or for 'weir apply'")
                 : seen.refusal()
                         .filter(_ -> seen.hasFitPeer())
-                        .map(refusal -> "a peer runs what this node cannot, " + refusal.text());
+                        .map(refusal -> "a peer runs a revision that this node cannot run: " + refusal.text());
     }
 
     private static RefusedException refused(String why) {

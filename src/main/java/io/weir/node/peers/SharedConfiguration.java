@@ -143,20 +143,19 @@ public final class SharedConfiguration implements AutoCloseable {
                 Kind.CONFIG_DIFFERS,
                 peer.name(),
                 membership.orElseThrow().nameOf(peer)
-                        + " serves something else than this node, so a failover would change the service: 'weir cluster diff' says where");
+                        + " has a different configuration from this node, so a failover would change the service: 'weir cluster diff' shows the differences");
     }
 
     private static Optional<String> refusal(Agreement.View view) {
         return view.refusal()
-                .map(refusal -> "this node goes on with an earlier revision, because it cannot take " + refusal.text());
+                .map(refusal -> "this node keeps an earlier revision, because it cannot apply " + refusal.text());
     }
 
     private static Optional<String> fork(Agreement.View view) {
         return view.history().lost().stream()
                 .findFirst()
                 .filter(_ -> !view.isCatchingUp())
-                .map(lost -> "nodes were changed while they were apart, and what "
-                        + lost.origin().node() + " had is not active (" + lost.id()
+                .map(lost -> "nodes were changed while they were apart, and the revision of " + lost.origin().node() + " is not active (" + lost.id()
                         + "): see 'weir history', then 'weir confirm' or 'weir rollback'");
     }
 

@@ -195,11 +195,11 @@ public record StoredRevisions(
                 if (SharedText.mayRead(file.toString(), lists)
                         && Files.exists(file)
                         && !PrefixFiles.read(file).equals(stored)) {
-                    warnings.add(file + " differs from the stored list, which a start uses: 'weir reload' reads it");
+                    warnings.add(file + " differs from the stored list, which is used at startup: 'weir reload' loads the file");
                 }
             } catch (IllegalArgumentException wrong) {
                 warnings.add(
-                        wrong.getMessage() + "; 'weir reload' refuses such a file, and a start uses the stored list");
+                        wrong.getMessage() + "; 'weir reload' refuses such a file, and the stored list is used at startup");
             }
         });
         return warnings;

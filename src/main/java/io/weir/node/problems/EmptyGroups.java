@@ -63,7 +63,7 @@ public final class EmptyGroups {
                 isCutOff
                         ? "this host has no route or link to any target of " + where
                                 + ": see 'ip route' and 'ip link' here"
-                        : "every target of " + where + " has failed or is taken out: 'weir health " + name
+                        : "every target of " + where + " has failed or is out of service: 'weir health " + name
                                 + "' says why");
     }
 }

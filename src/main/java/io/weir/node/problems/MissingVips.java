@@ -112,7 +112,7 @@ public final class MissingVips {
 
     /** Returns a warning if the last poll found that keepalived has exited without reporting STOP. */
     public Optional<String> silentEnd() {
-        return Optional.of("keepalived has ended without a report, so the roles are out of date"
+        return Optional.of("keepalived has exited without reporting it, so the roles are out of date"
                         + " and this host neither takes nor gives up a VIP: systemctl restart keepalived")
                 .filter(_ -> areRolesStale);
     }
@@ -153,7 +153,7 @@ public final class MissingVips {
                         ? "this host lacks the VIP " + vip + ", so its neighbours get no answer for it: "
                                 + add(vip, listening)
                         : "this host is the master and lacks the VIP " + vip
-                                + ": see that keepalived's virtual_ipaddress has it, then systemctl restart keepalived");
+                                + ": check that keepalived's virtual_ipaddress lists it, then systemctl restart keepalived");
     }
 
     private static String add(IpAddress vip, String interfaceName) {

@@ -55,7 +55,7 @@ public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> 
             throw new ConfigException(
                     file.toString(),
                     List.of(new ConfigError(
-                            "", 0, "is no regular file, which weir reads again at each reload: name one")));
+                            "", 0, "is not a regular file, so weir cannot read it again for a reload: use a regular file")));
         }
     }
 }

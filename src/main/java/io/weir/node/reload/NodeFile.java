@@ -92,7 +92,7 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         } catch (IllegalArgumentException wrong) {
             why = String.valueOf(wrong.getMessage());
         }
-        lines.add(why + "; a start keeps the list that was in force, until a reload reads the file");
+        lines.add(why + "; the previous list is used at startup, until a reload reads the file");
         return before;
     }
 }

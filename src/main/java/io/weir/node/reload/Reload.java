@@ -180,7 +180,7 @@ public final class Reload {
                 .forEach(change -> wrong.put(
                         change.path(),
                         "cannot change while weir runs, from " + change.before().orElse("none") + " to "
-                                + change.after().orElse("none") + ": restart weir for it, or set it back"));
+                                + change.after().orElse("none") + ": restart weir, or undo the change"));
         refuse(wanted, wrong);
     }
 
@@ -193,7 +193,7 @@ public final class Reload {
         Map<String, String> wrong = new LinkedHashMap<>();
         wanted.file().hosts().forEach((path, host) -> {
             if (unknown.contains(host)) {
-                wrong.put(path, "no address is known for " + host + ": correct the name, or tell a DNS server of it");
+                wrong.put(path, "no address is known for " + host + ": correct the name, or add it to DNS");
             }
         });
         refuse(wanted, wrong);

@@ -34,7 +34,7 @@ public final class ReloadSignal {
         }
         if (hasStatus(node.get().pid(), IGNORES_HANG_UP)) {
             throw new IllegalStateException("weir (process " + node.get().pid()
-                    + ") ignores SIGHUP, as nohup has it: reload by POST /api/v1/reload, or start it with setsid");
+                    + ") ignores SIGHUP, as under nohup: reload by POST /api/v1/reload, or start it with setsid");
         }
         Path file = ReloadRecord.of(pinPath);
         // Read the number first. Any reload with a higher number starts later, so it sees the current file.

@@ -147,7 +147,7 @@ final class StateFile {
             written = Optional.empty();
             failure = Optional.of(
                     "cannot write " + path + " (" + reason(failed)
-                            + "), so a restart would forget recent changes: make room there, and let weir's user write to its directory");
+                            + "), so a restart would lose recent changes: free some disk space, and let weir's user write to its directory");
         }
     }
 

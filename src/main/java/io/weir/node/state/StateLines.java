@@ -244,7 +244,7 @@ record StateLines(long offset, long started) {
         String oneOf(String... allowed) {
             String word = next();
             if (!List.of(allowed).contains(word)) {
-                throw new IllegalArgumentException("'" + word + "' is none of " + String.join(", ", allowed));
+                throw new IllegalArgumentException("'" + word + "' is not one of " + String.join(", ", allowed));
             }
             return word;
         }

@@ -110,7 +110,7 @@ public final class StateStore implements AutoCloseable {
         observations
                 .loss()
                 .ifPresent(_ -> LOG.warn(
-                        "{} cannot be read: all targets are checked anew",
+                        "{} cannot be read: all targets are checked again",
                         observations.file().path()));
         Set<String> checked = desired.proxies().stream()
                 .filter(proxy -> proxy.isChecked(desired.settings()))

@@ -85,7 +85,7 @@ final class NotifyFifo implements AutoCloseable {
             inode = inode();
         }
         if (inode.isEmpty()) {
-            throw new IOException("it is gone as soon as it is made");
+            throw new IOException("the FIFO disappeared right after it was created");
         }
         FileChannel channel = FileChannel.open(OwnFiles.placeFor(path), READ, WRITE, LinkOption.NOFOLLOW_LINKS);
         opened = new Opened(channel, inode.get());
@@ -103,7 +103,7 @@ final class NotifyFifo implements AutoCloseable {
         }
         int mode = (Integer) Files.getAttribute(fifo, "unix:mode", LinkOption.NOFOLLOW_LINKS);
         if ((mode & S_IFMT) != S_IFIFO) {
-            throw new IOException("it is no FIFO: remove it, or set another :vrrp-notify-fifo");
+            throw new IOException("it is not a FIFO: remove it, or set another :vrrp-notify-fifo");
         }
         return Optional.of(Files.getAttribute(fifo, "unix:ino", LinkOption.NOFOLLOW_LINKS));
     }
@@ -143,7 +143,7 @@ final class NotifyFifo implements AutoCloseable {
         // Java reports "?" for a user without a name.
         String user = System.getProperty("user.name", "?").replace("?", "USER");
         String why = failed instanceof AccessDeniedException
-                ? "this user may not open it, as when keepalived has made it: chown " + user + " " + path
+                ? "this user may not open it, probably because keepalived created it: chown " + user + " " + path
                         + ", and for its next start name that user after the path in vrrp_notify_fifo"
                 : failed.getMessage();
         trouble = Optional.of("cannot listen to keepalived at " + path + ": " + why);

@@ -89,7 +89,7 @@ public final class VipWatch implements AutoCloseable {
             try {
                 Optional<Map<String, Told>> found = inference.roles(file);
                 missingReports = found.map(_ -> "keepalived runs and reports nothing at " + file
-                        + ": see that its vrrp_notify_fifo names that, then systemctl restart keepalived");
+                        + ": check that its vrrp_notify_fifo is that path, then systemctl restart keepalived");
                 Map<String, Told> inferred = new TreeMap<>(found.orElse(Map.of()));
                 roles.all().keySet().forEach(instance -> inferred.putIfAbsent(instance, Told.STOP));
                 inferred.forEach((instance, role) -> roles.reported(instance, role, System.currentTimeMillis())

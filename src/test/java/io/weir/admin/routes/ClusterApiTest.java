@@ -47,10 +47,10 @@ class ClusterApiTest {
 
     @Test
     void a_node_is_not_ready_until_it_has_the_connections_of_its_peers() {
-        rig.cluster.waitFor("the connections of lb-2 are not drawn yet");
+        rig.cluster.waitFor("the connections of lb-2 are not synchronised yet");
         HttpResponse<String> refused = rig.get("/ready");
         assertThat(refused.statusCode()).isEqualTo(503);
-        assertThat(refused.body()).contains("not-ready", "the connections of lb-2 are not drawn yet");
+        assertThat(refused.body()).contains("not-ready", "the connections of lb-2 are not synchronised yet");
     }
 
     @Test

@@ -106,7 +106,7 @@ class DoctorBackendsTest {
                 .containsExactly(
                         "PROBLEM there is no route to the backend 10.9.0.1:80 of web",
                         "PROBLEM the backend 10.0.0.1:80 of web answers clients through this host, which is the backup",
-                        "GOOD the backend 10.0.0.2:80 of web is reached; 'weir doctor' on the node with the VIP sees its route back",
+                        "GOOD the backend 10.0.0.2:80 of web is reached; 'weir doctor' on the node with the VIP can test its return route",
                         "PROBLEM the backend 10.0.0.9:80 of web does not answer ARP");
     }
 

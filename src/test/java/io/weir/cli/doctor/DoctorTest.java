@@ -61,7 +61,7 @@ class DoctorTest {
         assertThat(new Doctor(new SetupHost(), true).examine(directory, () -> {
                     throw new IllegalStateException("no rights");
                 }))
-                .contains(Finding.warning("cannot look at the configuration: no rights"));
+                .contains(Finding.warning("cannot check the configuration: no rights"));
     }
 
     @Test

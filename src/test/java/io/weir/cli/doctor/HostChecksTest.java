@@ -59,7 +59,7 @@ class HostChecksTest {
     @CsvSource({
         "false, false, PROBLEM, no carrier",
         "true, true, WARNING, ethtool -K eth0 lro off",
-        "true, false, GOOD, why not as native"
+        "true, false, GOOD, why the faster native mode is not used"
     })
     void a_nic_is_checked_for_carrier_and_lro(boolean isUp, boolean merges, Finding.Level level, String text) {
         NetworkLink link =
@@ -73,8 +73,8 @@ class HostChecksTest {
     void only_drop_counters_with_a_remedy_are_reported() {
         assertThat(DataPathChecks.counts(new Table(190, 200), Map.of(Reason.NO_ROOM, 3L, Reason.NOT_IP, 9L)))
                 .containsExactly(
-                        warning("95 of 100 places for connections are in use: raise :max-connections"),
+                        warning("95 of 100 connection slots are in use: raise :max-connections"),
                         warning(
-                                "3 packets were counted as no_room: if that still rises in 'weir status', raise :max-connections"));
+                                "3 packets were counted as no_room: if that count still rises in 'weir status', raise :max-connections"));
     }
 }

@@ -30,8 +30,8 @@ class HostRequirementsTest {
         assertThat(HostRequirements.stoppers(ConfigFile.parse(file, "weir.edn")))
                 .filteredOn(line -> line.contains("interface") || line.contains(":bind"))
                 .containsExactly(
-                        ":bind of :metrics is 203.0.113.7, which is no address of this host: write one that 'ip address' lists",
-                        ":bind-address of :cluster is 203.0.113.8, which is no address of this host: write one that 'ip address' lists");
+                        ":bind of :metrics is 203.0.113.7, which is not an address of this host: use one that 'ip address' lists",
+                        ":bind-address of :cluster is 203.0.113.8, which is not an address of this host: use one that 'ip address' lists");
     }
 
     @Test

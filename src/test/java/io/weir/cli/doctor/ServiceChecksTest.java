@@ -96,7 +96,7 @@ class ServiceChecksTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                ":admin-api {:enabled true :port 18081 :api-key-file \"no.key\"} | the service finds no file /var/lib/weir/no.key",
+                ":admin-api {:enabled true :port 18081 :api-key-file \"no.key\"} | the service cannot find /var/lib/weir/no.key",
                 ":access-log {:enabled true :path \"/var/log/access.log\"} | the service cannot write /var/log/access.log (ProtectSystem",
                 ":dns-cache-path \"/home/me/dns\" | the service cannot write /home/me/dns (ProtectHome",
                 ":vrrp-notify-fifo \"/tmp/no-fifo\" | the service cannot write /tmp/no-fifo (PrivateTmp",

@@ -49,11 +49,11 @@ class VipChecksTest {
             192.0.2.80             | BACKUP | 192.0.2.80 | PROBLEM .* ip address del 192.0.2.80/24 dev eth0.*
             192.0.2.80             | MASTER | 192.0.2.1  | PROBLEM this host lacks 192.0.2.80 .*
             192.0.2.80             | FAULT  | 192.0.2.1  | PROBLEM .* has a fault.*
-            192.0.2.80             | none   | 192.0.2.80 | WARNING weir knows no role .*
+            192.0.2.80             | none   | 192.0.2.80 | WARNING weir does not know the role .*
             ! 192.0.2.80           | BACKUP | 192.0.2.1  | PROBLEM the VIP 192.0.2.80 of web is missing .*
-            192.0.2.8              | BACKUP | 10.0.0.1   | WARNING .* unless routers lead it .*
-            include my more.vips   | BACKUP | 192.0.2.1  | WARNING .* not followed here.*
-            ${VIP}                 | BACKUP | 192.0.2.1  | WARNING .* not followed here.*
+            192.0.2.8              | BACKUP | 10.0.0.1   | WARNING .* unless it is routed .*
+            include my more.vips   | BACKUP | 192.0.2.1  | WARNING .* does not expand.*
+            ${VIP}                 | BACKUP | 192.0.2.1  | WARNING .* does not expand.*
             """)
     void vips_that_contradict_the_keepalived_configuration_or_vrrp_role_are_reported(
             String line, String role, String held, String expected) throws IOException {
@@ -81,7 +81,7 @@ class VipChecksTest {
         String file = "global_defs {;%s;};vrrp_instance clients {;interface eth0;%s;virtual_ipaddress {;192.0.2.80;};"
                 + "virtual_ipaddress_excluded {;%s;};}";
         String found = findings(file.formatted(global, instance, second).replace(';', '\n'), "BACKUP", "192.0.2.1");
-        assertThat(found.contains("WARNING keepalived does not repeat the announcements of clients"))
+        assertThat(found.contains("WARNING keepalived does not repeat the gratuitous ARP of clients"))
                 .isEqualTo(isFound);
     }
 

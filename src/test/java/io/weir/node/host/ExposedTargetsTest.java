@@ -45,7 +45,7 @@ class ExposedTargetsTest {
         assertThat(warning(OPEN, "eth0", "eth1", "10.0.0.1", "10.0.0.2"))
                 .contains(
                         "hosts on eth0 reach every port of 10.0.0.1, 10.0.0.2 past the listeners, because Weir"
-                                + " has this host forward: set :protect-targets true, or use the firewall rules in /usr/share/doc/weir/docs/firewall.md");
+                                + " enables IP forwarding: set :protect-targets true, or use the firewall rules in /usr/share/doc/weir/docs/firewall.md");
         assertThat(warning(OPEN, "eth0", "eth1", "10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4", "fd00::1"))
                 .hasValueSatisfying(
                         text -> assertThat(text).contains("of 10.0.0.1, 10.0.0.2, 10.0.0.3 and 2 more past"));

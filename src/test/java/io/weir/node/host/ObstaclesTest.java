@@ -62,7 +62,7 @@ class ObstaclesTest {
     void a_firewall_that_blocks_the_port_of_a_local_target_is_reported() throws IOException {
         assertThat(of(WEB, Endpoint.of("127.0.0.1", 8080), true))
                 .containsExactly(
-                        "the firewall (ip filter INPUT) drops what clients send to the target 127.0.0.1:8080 on this"
+                        "the firewall (ip filter INPUT) drops client traffic to the target 127.0.0.1:8080 on this"
                                 + " host: accept it there, as with nft insert rule ip filter INPUT iifname \"eth0\" tcp dport 8080"
                                 + " accept");
         assertThat(of(WEB, Endpoint.of("10.1.0.1", 8080), true)).hasSize(1);
@@ -100,7 +100,7 @@ class ObstaclesTest {
         assertThat(of(WEB, REMOTE, false))
                 .containsExactly(
                         "the firewall (ip filter FORWARD) drops the replies of the target 10.1.0.2:8080, which the data"
-                                + " path does not take on eth1: accept it there, as with nft insert rule ip filter FORWARD iifname"
+                                + " path does not handle on eth1: accept it there, as with nft insert rule ip filter FORWARD iifname"
                                 + " \"eth1\" tcp sport 8080 accept");
     }
 

@@ -108,7 +108,7 @@ class SourceObstaclesTest {
                         .obstacles(true))
                 .singleElement()
                 .asString()
-                .contains("is that of a target");
+                .contains("is the address of a target");
     }
 
     @Test

@@ -10,7 +10,7 @@ class InitialSyncTest {
     private long now = 7;
     private long progress;
     private Optional<String> exclusion = Optional.empty();
-    private Optional<String> missing = Optional.of("the connections of lb-2 are not drawn yet");
+    private Optional<String> missing = Optional.of("the connections of lb-2 are not synchronised yet");
 
     private InitialSync started(boolean resumed) {
         return new InitialSync(resumed, () -> now, () -> exclusion, () -> missing, () -> progress);
@@ -19,10 +19,10 @@ class InitialSyncTest {
     @Test
     void a_node_waits_for_its_initial_peers_but_not_for_peers_that_join_later() {
         InitialSync sync = started(false);
-        assertThat(sync.behind()).hasValue("the connections of lb-2 are not drawn yet");
+        assertThat(sync.behind()).hasValue("the connections of lb-2 are not synchronised yet");
         missing = Optional.empty();
         assertThat(sync.behind()).isEmpty();
-        missing = Optional.of("the connections of lb-3 are not drawn yet");
+        missing = Optional.of("the connections of lb-3 are not synchronised yet");
         assertThat(sync.behind()).isEmpty();
     }
 

@@ -33,7 +33,7 @@ class ForwardingOffTest {
 
         List<Outage> outages = watch.find(Hosts.node("", targets.split(" ")), forwarding, Hosts.host());
 
-        String text = "somebody has switched forwarding off: sysctl -w net/" + off + "/forwarding=1";
+        String text = "IP forwarding is off: sysctl -w net/" + off + "/forwarding=1";
         assertThat(outages).map(Outage::text).isEqualTo(named ? List.of(text) : List.of());
         assertThat(outages.stream().anyMatch(Outage::unready)).isEqualTo(unready);
         assertThat(watch.standstill().isPresent()).isEqualTo(givesUp);

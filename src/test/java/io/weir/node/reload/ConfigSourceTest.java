@@ -24,6 +24,6 @@ class ConfigSourceTest {
 
         assertThatThrownBy(() -> new ConfigSource(link, false, UnaryOperator.identity()).read())
                 .isInstanceOf(ConfigException.class)
-                .hasMessageContaining(link + ": is no regular file");
+                .hasMessageContaining(link + ": is not a regular file");
     }
 }

@@ -270,7 +270,7 @@ class StateStoreTest {
                 Arguments.of("", "it does not begin with 'weir-state 1'"),
                 Arguments.of(VERSION_1.replace("weir-state 1", "weir-state 2"), "of a later version"),
                 Arguments.of(VERSION_1.substring(0, VERSION_1.indexOf("forced")), "its end is missing"),
-                Arguments.of(VERSION_1.replace(":3 down", ":3 sideways"), "line 7: 'sideways' is none of up, down"),
+                Arguments.of(VERSION_1.replace(":3 down", ":3 sideways"), "line 7: 'sideways' is not one of up, down"),
                 Arguments.of(VERSION_1.replace("eth1 detached", "eth1"), "line 10: it ends too early"));
     }
 

@@ -178,7 +178,7 @@ class VipWatchTest {
         Files.createDirectories(fifo);
         try (VipWatch watch = watch()) {
             awaitRoles(watch, "{clients=stopped}");
-            assertThat(watch.trouble()).get().asString().contains("it is no FIFO");
+            assertThat(watch.trouble()).get().asString().contains("it is not a FIFO");
         }
     }
 
