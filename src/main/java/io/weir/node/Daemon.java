@@ -105,7 +105,7 @@ public final class Daemon implements RunningNode, Configurations {
         LineFile problems = RuntimeFile.CONFIG_PROBLEMS.of(settings.pinPath());
         node.outages()
                 .addSingle(Outage.Kind.CONFIG_UNSAVED, reload.unsaved()::warning)
-                .afterLook(outages -> recordConfigProblems(outages, problems));
+                .afterPoll(outages -> recordConfigProblems(outages, problems));
         requests.start();
         Thread.ofVirtual().name("weir-obstacles").start(this::logHostObstacles);
         watch.ifPresent(ConfigWatch::start);
@@ -143,7 +143,7 @@ public final class Daemon implements RunningNode, Configurations {
 
     private void reloadEnded() {
         saveClientLists();
-        node.outages().look();
+        node.outages().poll();
         systemd.ifPresent(SystemdNotifier::refresh);
     }
 
@@ -162,8 +162,8 @@ public final class Daemon implements RunningNode, Configurations {
                     .allMatch(change -> change.path().endsWith(".checksum"))) {
                 return;
             }
-        } catch (ConfigException wrong) {
-            LOG.debug("the file has errors; the reload will report them", wrong);
+        } catch (ConfigException invalid) {
+            LOG.debug("the file has errors; the reload will report them", invalid);
         }
         fileChanged();
     }

@@ -29,7 +29,7 @@ final class NodeOutages {
     static void connect(Node node, VipOwnerRecord held) {
         OutageWatch watch = node.outages();
         VipWatch vips = node.vips;
-        MissingVips missing = new MissingVips(HeldVips::speaksVrrp, UnansweredAddresses::ask, held);
+        MissingVips missing = new MissingVips(HeldVips::hasVrrpSocket, UnansweredAddresses::ask, held);
         BackupTraffic backup = new BackupTraffic(node.counts);
         PortShortage ports = new PortShortage(node.counts);
         watch.add(Kind.VIP_MISSING, () -> missing.find(node.status(), vips.roles(), HostAddresses.read()))
@@ -48,7 +48,7 @@ final class NodeOutages {
                         Kind.PROGRAM_REFUSED,
                         () -> node.dataplane.delayedBindingRefusal().flatMap(why -> sniRefusal(node.status(), why)))
                 .addSingle(Kind.NO_SOURCE_PORT, () -> ports.find(node.status(), System.nanoTime() / 1_000_000))
-                .addSingle(Kind.ROLE_UNKNOWN, () -> vips.trouble().or(missing::silentEnd))
+                .addSingle(Kind.ROLE_UNKNOWN, () -> vips.trouble().or(missing::staleRoles))
                 .add(Kind.PEER_DEAD, () -> deadPeers(node.cluster()))
                 .add(
                         Kind.HEALTH_DISPUTED,

@@ -74,7 +74,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         ready = Optional.of(new ReadyFile(
                 pinPath, node::status, this::starting, () -> standby().or(this::cannotForward)));
         announcer.start();
-        node.outages().look();
+        node.outages().poll();
     }
 
     /** Returns what a starting node is waiting for: its peers' state or the first health checks. Empty once started. */
@@ -84,7 +84,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     /** Returns why this host must not take a VIP although its data path is attached; empty if it may. */
     private Optional<String> cannotForward() {
-        return node.forwarding.standstill().or(() -> node.shared.revisions().flatMap(RevisionService::yields));
+        return node.forwarding.totalFailure().or(() -> node.shared.revisions().flatMap(RevisionService::vipObstacle));
     }
 
     private Set<String> nodeAddresses() {
@@ -119,7 +119,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         return isLeaving
                 || unready().isPresent()
                 || roles.stream().anyMatch(role -> role instanceof VipRole.Fault || role instanceof VipRole.Stopped)
-                || (usesVrrp && !HeldVips.speaksVrrp())
+                || (usesVrrp && !HeldVips.hasVrrpSocket())
                 || !bgp().vips().stream().allMatch(bgp()::isExported);
     }
 
@@ -166,14 +166,15 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private Optional<String> stillServes() {
         BgpStatus bgp = bgp();
-        boolean speaksVrrp = HeldVips.speaksVrrp();
-        if (speaksVrrp && hasVips()) {
-            return Optional.of("keepalived still has the VIPs: track the script weir-ready in its configuration, or stop keepalived");
+        boolean hasVrrpSocket = HeldVips.hasVrrpSocket();
+        if (hasVrrpSocket && hasVips()) {
+            return Optional.of(
+                    "keepalived still has the VIPs: track the script weir-ready in its configuration, or stop keepalived");
         }
         if (bgp.vips().stream().anyMatch(vip -> vip.isAnnounced() || bgp.isExported(vip))) {
             return Optional.of("BIRD still announces VIPs: see 'birdc show route'");
         }
-        return !speaksVrrp && bgp.vips().isEmpty() && hasVips()
+        return !hasVrrpSocket && bgp.vips().isEmpty() && hasVips()
                 ? Optional.of("this host still has the VIPs, and neither keepalived nor :bgp moves them")
                 : bgp.trouble();
     }
@@ -219,7 +220,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         }
         isStandby = standby;
         ready.ifPresent(ReadyFile::update);
-        node.outages().look();
+        node.outages().poll();
     }
 
     /** Polls until the supplier returns empty. After the timeout, returns the supplier's last result. */

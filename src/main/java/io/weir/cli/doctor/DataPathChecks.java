@@ -117,20 +117,18 @@ public final class DataPathChecks {
     }
 
     static Finding nic(NetworkLink link, XdpMode mode, Optional<String> driver, boolean mergesSegments) {
-        String card = link.name() + driver.map(name -> " (" + name + ")").orElse("");
+        String nic = link.name() + driver.map(name -> " (" + name + ")").orElse("");
         if (!link.isUp()) {
-            return problem(
-                    card + " is down or has no carrier: ip link set " + link.name() + " up, or check its cable");
+            return problem(nic + " is down or has no carrier: ip link set " + link.name() + " up, or check its cable");
         }
         if (mergesSegments) {
-            return warning(card + " merges segments by LRO, which the kernel does not forward: ethtool -K "
-                    + link.name() + " lro off");
+            return warning(nic + " merges segments by LRO, which the kernel does not forward: ethtool -K " + link.name()
+                    + " lro off");
         }
-        return good(
-                "the data path is attached to " + card + " as " + mode.name().toLowerCase(Locale.ROOT)
-                        + (mode != XdpMode.NATIVE && link.bus().isPresent()
-                                ? "; 'weir status -v' shows why the faster native mode is not used"
-                                : ""));
+        return good("the data path is attached to " + nic + " as " + mode.name().toLowerCase(Locale.ROOT)
+                + (mode != XdpMode.NATIVE && link.bus().isPresent()
+                        ? "; 'weir status -v' shows why the faster native mode is not used"
+                        : ""));
     }
 
     /** @param flows the flow table, which has two entries for each connection */

@@ -48,8 +48,9 @@ public final class Doctor {
     public List<Finding> examine(Path file, Supplier<Configuration> load) {
         check("the kernel", kernel::features);
         if (!isPrivileged) {
-            findings.add(warning(
-                    "this user may not inspect the data path, return routes and other users' processes, so these checks are skipped: run it with sudo"));
+            findings.add(
+                    warning(
+                            "this user may not inspect the data path, return routes and other users' processes, so these checks are skipped: run it with sudo"));
         }
         attempt(
                 "the configuration",
@@ -81,8 +82,8 @@ public final class Doctor {
             findings.addAll(Finding.problems(configuration.refusals()));
             findings.addAll(Finding.warnings(configuration.warnings()));
             return Optional.of(configuration);
-        } catch (CommandFailure wrong) {
-            findings.addAll(Finding.problems(wrong.problems()));
+        } catch (CommandFailure invalid) {
+            findings.addAll(Finding.problems(invalid.problems()));
             return Optional.empty();
         }
     }

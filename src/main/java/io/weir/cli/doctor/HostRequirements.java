@@ -63,20 +63,20 @@ public final class HostRequirements {
     }
 
     /** Returns the problems that prevent a start on this host, regardless of the user and the working directory. */
-    public static List<String> stoppers(Desired desired) {
-        List<String> stoppers = new ArrayList<>(unusableLocations(desired.settings()));
+    public static List<String> startupErrors(Desired desired) {
+        List<String> errors = new ArrayList<>(unusableLocations(desired.settings()));
         List<String> listening = desired.proxies().stream()
                 .flatMap(proxy -> proxy.listen().interfaces().stream())
                 .distinct()
                 .toList();
         if (listening.stream().allMatch(name -> NetworkInterfaces.index(name).isEmpty())) {
-            listening.forEach(name -> stoppers.add("there is no interface " + name));
+            listening.forEach(name -> errors.add("there is no interface " + name));
         }
         ControlPlane control = desired.settings().control();
         if (ServiceChecks.keyFiles(control).allMatch(file -> file.isAbsolute() && Files.isReadable(file))) {
-            stoppers.addAll(refusedKeys(control));
+            errors.addAll(refusedKeys(control));
         }
-        return stoppers;
+        return errors;
     }
 
     /** Tests whether the kernel accepts the BPF programs. Takes a second or two. */
@@ -93,12 +93,14 @@ public final class HostRequirements {
     private static List<String> unusableLocations(Settings settings) {
         List<String> missing = new ArrayList<>();
         if (!Pins.wouldLieInBpfFileSystem(settings.pinPath())) {
-            missing.add("the pin path " + settings.pinPath() + " does not lie in a BPF file system: mount one with 'mount -t bpf bpf /sys/fs/bpf'");
+            missing.add("the pin path " + settings.pinPath()
+                    + " does not lie in a BPF file system: mount one with 'mount -t bpf bpf /sys/fs/bpf'");
         }
         ListeningAddress.of(settings.control()).stream()
                 .filter(listening -> !listening.isOfThisHost())
-                .forEach(foreign -> missing.add(foreign.addressKey() + " of " + foreign.section() + " is "
-                        + foreign.address() + ", which is not an address of this host: use one that 'ip address' lists"));
+                .forEach(foreign ->
+                        missing.add(foreign.addressKey() + " of " + foreign.section() + " is " + foreign.address()
+                                + ", which is not an address of this host: use one that 'ip address' lists"));
         Cluster cluster = settings.control().cluster();
         if (cluster.enabled()) {
             refusal(IllegalStateException.class, () -> Membership.requireHost(cluster))

@@ -79,7 +79,7 @@ public final class KernelChecks {
 
     private Optional<Finding> sysctl(String what, long used, String name) {
         return number("proc/sys/" + name.replace('.', '/'), "([1-9]\\d*)", 10)
-                .map(most -> limit(what, used, most, "sysctl -w " + name + "=" + 2 * Math.max(most, used)));
+                .map(max -> limit(what, used, max, "sysctl -w " + name + "=" + 2 * Math.max(max, used)));
     }
 
     private Optional<Finding> memory() {
@@ -95,10 +95,10 @@ public final class KernelChecks {
     private Optional<Finding> openFiles(long pid) {
         return Optional.ofNullable(root.resolve("proc/" + pid + "/fd").toFile().list())
                 .flatMap(open -> number("proc/" + pid + "/limits", "Max open files *(\\d+)", 10)
-                        .map(most -> limit(
+                        .map(max -> limit(
                                 "open files of weir",
                                 open.length,
-                                most,
+                                max,
                                 "raise LimitNOFILE with 'systemctl edit weir'")));
     }
 

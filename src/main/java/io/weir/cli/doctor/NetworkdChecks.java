@@ -32,14 +32,14 @@ record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
     /**
      * Warns if systemd-networkd may remove the address when it restarts.
      *
-     * @param moves whether keepalived manages the address, in which case networkd's files must not list it
+     * @param isManagedByKeepalived whether keepalived manages the address, in which case networkd's files must not list it
      */
-    Optional<Finding> of(IpAddress address, String interfaceName, boolean moves) {
+    Optional<Finding> of(IpAddress address, String interfaceName, boolean isManagedByKeepalived) {
         return networkFile(interfaceName)
                 .filter(file -> !keeps(settings(file), address))
                 .map(file -> Finding.warning("systemd-networkd manages " + interfaceName + " and may remove " + address
                         + " when it restarts: write "
-                        + (moves
+                        + (isManagedByKeepalived
                                 ? "KeepConfiguration=static"
                                 : "Address=" + address + "/" + address.family().bits())
                         + " under [Network] in /etc/systemd/network/" + file.getFileName() + ".d/weir.conf"));
@@ -77,10 +77,10 @@ record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
     private static boolean keeps(String settings, IpAddress address) {
         String kept = values(settings, "KeepConfiguration").reduce("no", (_, later) -> later);
         return kept.matches("(?i)static|yes|true|on|1")
-                || values(settings, "Address").anyMatch(value -> names(value, address));
+                || values(settings, "Address").anyMatch(value -> isAddress(value, address));
     }
 
-    private static boolean names(String value, IpAddress address) {
+    private static boolean isAddress(String value, IpAddress address) {
         try {
             return IpAddress.parse(value.replaceFirst("/.*", "")).equals(address);
         } catch (IllegalArgumentException noAddress) {

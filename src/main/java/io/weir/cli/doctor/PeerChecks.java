@@ -59,8 +59,8 @@ public final class PeerChecks {
             when refused.refusal() == LinkRefusal.NO_KEY ->
                 problem(peer + " has a different keyring, so no connections are shared: " + copy);
             case TestHandshake.Refused refused -> problem(peer + " " + refused.why());
-            case TestHandshake.Unreachable silent ->
-                problem(peer + " does not answer (" + silent.why()
+            case TestHandshake.Unreachable unreachable ->
+                problem(peer + " does not answer (" + unreachable.why()
                         + "): start weir there, and let its TCP port through firewalls");
         };
     }
@@ -76,8 +76,8 @@ public final class PeerChecks {
             case TestHandshake.Refused refused ->
                 List.of(problem(
                         refused.refusal() == LinkRefusal.NO_KEY ? stale : "this host's " + own + " " + refused.why()));
-            case TestHandshake.Unreachable silent ->
-                List.of(warning("the weir on this host does not answer at " + own + " (" + silent.why()
+            case TestHandshake.Unreachable unreachable ->
+                List.of(warning("the weir on this host does not answer at " + own + " (" + unreachable.why()
                         + "): if :cluster has changed, systemctl restart weir"));
         };
     }
@@ -91,7 +91,7 @@ public final class PeerChecks {
                 .flatMap(
                         peer -> network
                                 .interfaceTo(peer)
-                                .flatMap(by -> obstacles.ofPeers(by, peer.family(), cluster.bindPort()))
+                                .flatMap(via -> obstacles.ofPeers(via, peer.family(), cluster.bindPort()))
                                 .stream())
                 .toList();
     }

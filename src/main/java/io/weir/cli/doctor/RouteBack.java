@@ -43,18 +43,18 @@ final class RouteBack {
             try (PacketTap tap = new PacketTap(SynProbe.acknowledgementOffset(family), sequence + 1)) {
                 for (int round = 0; round < ROUNDS; round++) {
                     Map<SynProbe, String> sent = Map.copyOf(awaited);
-                    sent.forEach((probe, by) -> send(probe.syn(sequence), probe.backend(), by));
+                    sent.forEach((probe, via) -> send(probe.syn(sequence), probe.backend(), via));
                     listen(tap, awaited, arrivals);
-                    sent.forEach((probe, by) -> send(probe.reset(sequence), probe.backend(), by));
+                    sent.forEach((probe, via) -> send(probe.reset(sequence), probe.backend(), via));
                 }
             }
         }
         return arrivals;
     }
 
-    private static void send(byte[] packet, Endpoint to, String by) {
+    private static void send(byte[] packet, Endpoint to, String via) {
         try (RawSocket socket =
-                new RawSocket(to.address().bytes(), NetworkInterfaces.index(by).orElse(0))) {
+                new RawSocket(to.address().bytes(), NetworkInterfaces.index(via).orElse(0))) {
             socket.send(packet);
         }
     }
@@ -66,11 +66,11 @@ final class RouteBack {
                 Optional<SynProbe> answered = awaited.keySet().stream()
                         .filter(probe -> probe.isAnsweredBy(arrival.head()))
                         .findFirst();
-                Optional<String> by = NetworkInterfaces.name(arrival.interfaceIndex());
-                if (answered.isPresent() && by.isPresent()) {
+                Optional<String> via = NetworkInterfaces.name(arrival.interfaceIndex());
+                if (answered.isPresent() && via.isPresent()) {
                     arrivals.computeIfAbsent(answered.get(), _ -> new HashSet<>())
-                            .add(by.get());
-                    awaited.remove(answered.get(), by.get());
+                            .add(via.get());
+                    awaited.remove(answered.get(), via.get());
                 }
             });
         }

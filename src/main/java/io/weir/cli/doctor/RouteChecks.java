@@ -23,7 +23,8 @@ import java.util.stream.Stream;
 final class RouteChecks {
 
     /** Source addresses for simulated clients behind routers, from the documentation ranges (RFC 5737, RFC 3849). */
-    private static final List<IpAddress> DISTANT = Stream.of("203.0.113.119", "198.51.100.119", "2001:db8:ffff:119::1")
+    private static final List<IpAddress> REMOTE_CLIENTS = Stream.of(
+                    "203.0.113.119", "198.51.100.119", "2001:db8:ffff:119::1")
             .map(IpAddress::parse)
             .toList();
 
@@ -38,11 +39,11 @@ final class RouteChecks {
     /**
      * The SYN probes for one backend.
      *
-     * @param by the interface that leads to the backend
+     * @param via the interface that leads to the backend
      * @param direct a probe from this host's own address, which shows whether the backend replies at all
      * @param clients probes from simulated clients, one in the listener's network and one behind a router, if possible
      */
-    private record Trial(Backend backend, String by, Optional<SynProbe> direct, List<SynProbe> clients) {}
+    private record Trial(Backend backend, String via, Optional<SynProbe> direct, List<SynProbe> clients) {}
 
     RouteChecks(Network network, Vrrp vrrp, boolean hasPeers) {
         this.network = network;
@@ -54,24 +55,24 @@ final class RouteChecks {
     /** Tests the return route of each backend, except backends that run on this host. */
     List<Finding> examine(List<Backend> backends) {
         List<Trial> trials = backends.stream()
-                .flatMap(backend -> backend.interfaceIn(network).map(by -> trial(backend, by)).stream())
+                .flatMap(backend -> backend.interfaceIn(network).map(via -> trial(backend, via)).stream())
                 .toList();
         Map<SynProbe, String> probes = new HashMap<>();
         trials.forEach(trial -> Stream.concat(trial.direct().stream(), trial.clients().stream())
-                .forEach(probe -> probes.put(probe, trial.by())));
+                .forEach(probe -> probes.put(probe, trial.via())));
         Map<SynProbe, Set<String>> arrivals = RouteBack.arrivals(probes);
         return trials.stream().map(trial -> evaluate(trial, arrivals)).toList();
     }
 
-    private Trial trial(Backend backend, String by) {
+    private Trial trial(Backend backend, String via) {
         Family family = backend.endpoint().address().family();
         int port = ThreadLocalRandom.current().nextInt(FIRST_PORT, 1 << 16);
         Function<IpAddress, SynProbe> from = client -> new SynProbe(client, port, backend.endpoint());
         Optional<IpAddress> near = own(
                 family,
-                name -> !name.equals(by)
+                name -> !name.equals(via)
                         && backend.proxy().listen().interfaces().contains(name));
-        Optional<IpAddress> distant = DISTANT.stream()
+        Optional<IpAddress> remote = REMOTE_CLIENTS.stream()
                 .filter(client ->
                         client.family() == family && network.interfaceTo(client).isPresent())
                 .filter(client ->
@@ -79,9 +80,9 @@ final class RouteChecks {
                 .findFirst();
         return new Trial(
                 backend,
-                by,
-                own(family, by::equals).map(from),
-                Stream.concat(near.stream(), distant.stream()).map(from).toList());
+                via,
+                own(family, via::equals).map(from),
+                Stream.concat(near.stream(), remote.stream()).map(from).toList());
     }
 
     private Optional<IpAddress> own(Family family, Predicate<String> onInterface) {
@@ -127,7 +128,7 @@ final class RouteChecks {
                 + " its default gateway; 'ip route get " + clients.getFirst() + "' on the backend shows the route";
         // Report only a warning if the routing may be intended. A service may have no clients behind routers, and with
         // ECMP the reply may have gone through a peer node.
-        boolean mayBeIntended = othersComeBack || DISTANT.containsAll(clients) || (hasPeers && !vrrp.isUsed());
+        boolean mayBeIntended = othersComeBack || REMOTE_CLIENTS.containsAll(clients) || (hasPeers && !vrrp.isUsed());
         return mayBeIntended ? warning(text) : problem(text);
     }
 
@@ -135,11 +136,11 @@ final class RouteChecks {
      * Whether the reply returned through this host. A reply that arrives on a client-facing interface does not count,
      * because it has bypassed this host's NAT.
      */
-    private static boolean comesBack(Trial trial, Set<String> arrivedBy) {
-        return arrivedBy.contains(trial.by())
-                || (!arrivedBy.isEmpty()
+    private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
+        return arrivedOn.contains(trial.via())
+                || (!arrivedOn.isEmpty()
                         && trial.backend().proxy().listen().interfaces().stream()
-                                .noneMatch(arrivedBy::contains));
+                                .noneMatch(arrivedOn::contains));
     }
 
     private static Finding unknown(Backend backend, String why) {

@@ -46,18 +46,19 @@ final class Sandbox {
                 .map(setting ->
                         "the service does not see " + file + " (" + setting + " in its unit): move it to /etc/weir")
                 .or(() -> Optional.of("the service's user " + user + " may not read " + file + ": chgrp " + user + " "
-                                + file + " && chmod g+r " + file + ", and give that user access to the parent directories")
+                                + file + " && chmod g+r " + file
+                                + ", and give that user access to the parent directories")
                         .filter(_ -> isDenied("-r", file)));
     }
 
     /** Returns the reason why the systemd service cannot create or write the file, or empty if it can. */
     Optional<String> unwritable(Path named) {
         Path file = resolve(named);
-        if (isProvided(file) || ownDirectories().anyMatch(real(file)::startsWith)) {
+        if (isProvided(file) || ownDirectories().anyMatch(realPath(file)::startsWith)) {
             return Optional.empty(); // systemd creates these directories and makes the service's user their owner
         }
         return hiddenBy(file)
-                .or(() -> Optional.of("ProtectSystem").filter(_ -> isReadOnly(real(file))))
+                .or(() -> Optional.of("ProtectSystem").filter(_ -> isReadOnly(realPath(file))))
                 .map(setting -> "the service cannot write " + file + " (" + setting + " in its unit): choose a place in"
                         + " /var/log/weir or /var/lib/weir, or add ReadWritePaths= with 'systemctl edit weir'")
                 .or(() -> denied(OwnFiles.nearestExisting(file)));
@@ -83,7 +84,8 @@ final class Sandbox {
         if (address.port() < unprivileged
                 && !user.equals("root")
                 && !properties.apply("AmbientCapabilities").contains("cap_net_bind_service")) {
-            return Optional.of("the service's user " + user + " may not listen on " + port + ": use port " + unprivileged + " or higher");
+            return Optional.of("the service's user " + user + " may not listen on " + port + ": use port "
+                    + unprivileged + " or higher");
         }
         List<String> listeners = listeners(address.port());
         return Optional.of("another program listens on " + port + ": use another port; 'ss -ltnp' names the program")
@@ -130,7 +132,7 @@ final class Sandbox {
     private boolean isReadOnly(Path file) {
         return properties.apply("ProtectSystem").equals("strict")
                 && !isBelow(file, "/dev", "/proc", "/sys")
-                && paths("ReadWritePaths").map(Sandbox::real).noneMatch(file::startsWith);
+                && paths("ReadWritePaths").map(Sandbox::realPath).noneMatch(file::startsWith);
     }
 
     private Stream<Path> ownDirectories() {
@@ -139,7 +141,7 @@ final class Sandbox {
                         below("/var/lib", "StateDirectory"),
                         below("/var/log", "LogsDirectory"))
                 .flatMap(directories -> directories)
-                .map(Sandbox::real);
+                .map(Sandbox::realPath);
     }
 
     private Stream<Path> below(String parent, String property) {
@@ -159,11 +161,12 @@ final class Sandbox {
 
     private static boolean isBelow(Path file, String... directories) {
         return Stream.of(directories)
-                .anyMatch(directory -> file.startsWith(directory) || real(file).startsWith(directory));
+                .anyMatch(directory ->
+                        file.startsWith(directory) || realPath(file).startsWith(directory));
     }
 
     /** Resolves symlinks in the part of the path that exists. */
-    private static Path real(Path file) {
+    private static Path realPath(Path file) {
         Path existing = OwnFiles.nearestExisting(file);
         try {
             return existing.toRealPath().resolve(existing.relativize(file));

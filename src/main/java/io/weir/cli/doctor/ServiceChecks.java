@@ -51,14 +51,15 @@ public final class ServiceChecks {
     }
 
     /** Returns one line for each restriction that keeps the service from starting with this configuration file. */
-    public List<String> stoppers(Path file, Settings settings) {
+    public List<String> startupErrors(Path file, Settings settings) {
         Sandbox sandbox = sandbox();
         return Stream.concat(
-                        sandbox.unreadable(file.toAbsolutePath().normalize()).stream(), stoppers(sandbox, settings))
+                        sandbox.unreadable(file.toAbsolutePath().normalize()).stream(),
+                        startupErrors(sandbox, settings))
                 .toList();
     }
 
-    private static Stream<String> stoppers(Sandbox sandbox, Settings settings) {
+    private static Stream<String> startupErrors(Sandbox sandbox, Settings settings) {
         // Skip the default pin path: before each start, the systemd unit makes the service's user its owner.
         Stream<Path> pins = Stream.of(settings.pinPath()).filter(path -> !path.equals(Settings.DEFAULT.pinPath()));
         return Stream.of(
@@ -78,7 +79,7 @@ public final class ServiceChecks {
             return List.of();
         }
         Sandbox sandbox = sandbox();
-        return Stream.concat(stoppers(sandbox, settings), unwritable(sandbox, settings.control()))
+        return Stream.concat(startupErrors(sandbox, settings), unwritable(sandbox, settings.control()))
                 .toList();
     }
 
@@ -105,7 +106,7 @@ public final class ServiceChecks {
             return List.of();
         }
         ControlPlane control = settings.control();
-        List<Finding> findings = new ArrayList<>(Finding.problems(stoppers(file, settings)));
+        List<Finding> findings = new ArrayList<>(Finding.problems(startupErrors(file, settings)));
         unwritable(sandbox(), control).forEach(line -> findings.add(warning(line)));
         notAtBoot("weir", "nothing is forwarded").ifPresent(findings::add);
         control.vrrpNotifyFifo()

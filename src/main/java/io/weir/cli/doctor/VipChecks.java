@@ -55,7 +55,7 @@ public final class VipChecks {
 
     /** @param seesProcesses whether this user can see keepalived's process */
     public List<Finding> addresses(boolean seesProcesses) {
-        boolean mayBeGiven =
+        boolean mayComeFromVrrp =
                 fifo().isPresent() || !seesProcesses || HeldVips.keepalived().isPresent();
         List<Finding> findings = new ArrayList<>();
         Set<IpAddress> unanswered = unanswered();
@@ -65,12 +65,12 @@ public final class VipChecks {
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
                         + held.get().interfaceName()));
                 if (fifo().isEmpty()) { // with a notify FIFO, this check runs later, on the VIPs in keepalived.conf
-                    networkd.of(vip, held.get().interfaceName(), HeldVips.speaksVrrp())
+                    networkd.of(vip, held.get().interfaceName(), HeldVips.hasVrrpSocket())
                             .ifPresent(findings::add);
                 }
             } else if (unanswered.contains(vip)) {
                 findings.add(problem(UnansweredAddresses.text(vip)));
-            } else if (!mayBeGiven) {
+            } else if (!mayComeFromVrrp) {
                 findings.add(warning(vip + " of " + proxy.name()
                         + " is not an address of this host: unless it is routed here, ip address add " + vip + "/"
                         + vip.family().bits() + " dev "
@@ -279,12 +279,15 @@ public final class VipChecks {
     private static Stream<Finding> adverts(KeepalivedFile file) {
         Obstacles obstacles = Obstacles.ofThisHost();
         return file.interfaces().entrySet().stream()
-                .flatMap(heard -> file.instances().entrySet().stream()
-                        .filter(address -> address.getValue().equals(heard.getKey()))
+                .flatMap(instance -> file.instances().entrySet().stream()
+                        .filter(address -> address.getValue().equals(instance.getKey()))
                         .limit(1)
-                        .flatMap(address -> obstacles
-                                .ofAdverts(heard.getValue(), address.getKey().family())
-                                .stream()));
+                        .flatMap(address ->
+                                obstacles
+                                        .ofAdverts(
+                                                instance.getValue(),
+                                                address.getKey().family())
+                                        .stream()));
     }
 
     /** Maps each VIP to the first proxy that uses it. */

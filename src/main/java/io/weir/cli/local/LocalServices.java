@@ -215,8 +215,8 @@ public final class LocalServices implements CommandServices {
         return service.runs(file)
                 ? Stream.of(
                                 programs(desired).stoppers(),
-                                HostRequirements.stoppers(desired),
-                                service.stoppers(file, desired.settings()))
+                                HostRequirements.startupErrors(desired),
+                                service.startupErrors(file, desired.settings()))
                         .flatMap(List::stream)
                         .toList()
                 : List.of();

@@ -152,7 +152,7 @@ final class NameLookups implements AutoCloseable {
     }
 
     /** Resolves all names again if /etc/hosts has changed. Call this about once a second. */
-    void followFiles() {
+    void resolveIfHostsFileChanged() {
         Object present = resolver.localVersion();
         if (!present.equals(localVersion)) {
             localVersion = present;

@@ -58,10 +58,10 @@ final class TargetChecks implements AutoCloseable {
     /** Receives the configured checks after each change. Guarded by {@code this}. */
     private Consumer<Map<ProxyTarget, HealthCheck>> listener = _ -> {};
 
-    TargetChecks(Engine engine, DsrCheckRouter detours) {
+    TargetChecks(Engine engine, DsrCheckRouter dsrRouter) {
         this.engine = engine;
         this.checks = new HealthChecks(
-                detours,
+                dsrRouter,
                 () -> engine.snapshot().settings().map(Settings::commands).orElse(Map.of()));
         this.prober = new HealthProber(new EngineReporter(engine, latencies), checks);
     }

@@ -48,11 +48,11 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private volatile CheckResults updatedFor;
     private volatile boolean hasFirstResults;
 
-    public TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache, DsrCheckRouter detours) {
+    public TargetProbes(Engine engine, NameResolver resolver, Optional<Path> dnsCache, DsrCheckRouter dsrRouter) {
         this.engine = engine;
         this.updatedFor = engine.state().checks();
         this.seenResults = updatedFor;
-        this.checks = new TargetChecks(engine, detours);
+        this.checks = new TargetChecks(engine, dsrRouter);
         this.names = new NameLookups(engine, resolver, dnsCache);
     }
 
@@ -76,7 +76,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         if (!next.hasProxiesOf(seen.proxies()) || !next.settings().equals(seen.settings()) || seenResults != before) {
             update();
         }
-        names.followFiles();
+        names.resolveIfHostsFileChanged();
         seen = next;
     }
 
@@ -91,8 +91,8 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
             names.update(snapshot.proxies(), snapshot.settings().get());
             checks.update(snapshot, snapshot.settings().get(), names.remembered(snapshot.proxies()));
             updatedFor = results;
-        } catch (RuntimeException broken) {
-            LOG.error("cannot update the health checks and name lookups; the previous ones continue", broken);
+        } catch (RuntimeException failed) {
+            LOG.error("cannot update the health checks and name lookups; the previous ones continue", failed);
         }
     }
 

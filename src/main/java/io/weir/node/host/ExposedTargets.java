@@ -30,17 +30,17 @@ public final class ExposedTargets {
             Path.of("/proc/thread-self/net/ip_tables_names"), Path.of("/proc/thread-self/net/ip6_tables_names"));
 
     private final Predicate<FirewallPacket> passes;
-    private final String proviso;
+    private final String caveat;
     private final Predicate<String> interfaces;
 
     /**
      * @param passes whether the firewall lets a packet through
-     * @param proviso the text that precedes the warning if the firewall's effect is uncertain
+     * @param caveat the text that precedes the warning if the firewall's effect is uncertain
      * @param interfaces whether this host has an interface with a given name
      */
-    ExposedTargets(Predicate<FirewallPacket> passes, String proviso, Predicate<String> interfaces) {
+    ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate<String> interfaces) {
         this.passes = passes;
-        this.proviso = proviso;
+        this.caveat = caveat;
         this.interfaces = interfaces;
     }
 
@@ -115,7 +115,7 @@ public final class ExposedTargets {
                 ", ",
                 exposed.stream().limit(MAX_LISTED).map(IpAddress::toString).toList());
         int more = exposed.size() - MAX_LISTED;
-        return Finding.warning(proviso + "hosts on " + String.join(", ", from) + " reach every port of " + targets
+        return Finding.warning(caveat + "hosts on " + String.join(", ", from) + " reach every port of " + targets
                 + (more > 0 ? " and " + more + " more" : "")
                 + " past the listeners, because Weir enables IP forwarding: set :protect-targets true, or use the firewall rules in"
                 + " /usr/share/doc/weir/docs/firewall.md");

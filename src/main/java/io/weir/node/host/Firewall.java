@@ -30,7 +30,7 @@ final class Firewall {
     /** The limit on nft's output, which allows about 5,000 rules. Parsing needs ten times as much heap. */
     private static final int MAX_BYTES = 2 << 20;
 
-    private final List<JsonNode> hooked = new ArrayList<>();
+    private final List<JsonNode> baseChains = new ArrayList<>();
     private final Map<String, List<JsonNode>> rules = new HashMap<>();
 
     private Firewall(JsonNode ruleset) {
@@ -46,7 +46,7 @@ final class Firewall {
             if (chain.has("hook")
                     && !dormant.contains(chain.path("family").asText() + " "
                             + chain.path("table").asText())) {
-                hooked.add(chain);
+                baseChains.add(chain);
             }
             if (rule.isObject()) {
                 rules.computeIfAbsent(key(rule, rule.path("chain").asText()), _ -> new ArrayList<>())
@@ -92,8 +92,8 @@ final class Firewall {
 
     /** Returns the chain that is certain to drop the packet, such as "inet filter input"; empty if there is none. */
     Optional<String> dropping(FirewallPacket packet) {
-        return hooked.stream()
-                .filter(chain -> chain.path("hook").asText().equals(packet.hook()) && concerns(chain, packet))
+        return baseChains.stream()
+                .filter(chain -> chain.path("hook").asText().equals(packet.hook()) && appliesTo(chain, packet))
                 .filter(chain -> evaluate(chain, packet, Outcome.DROPPED) == Outcome.DROPPED)
                 .map(chain -> key(chain, chain.path("name").asText()))
                 .findFirst();
@@ -101,14 +101,14 @@ final class Firewall {
 
     /** Whether every chain on a forwarded packet's path is certain to accept the packet. */
     boolean passes(FirewallPacket packet) {
-        return hooked.stream()
+        return baseChains.stream()
                 .filter(chain -> FORWARD_HOOKS.contains(chain.path("hook").asText())
-                        && (concerns(chain, packet)
+                        && (appliesTo(chain, packet)
                                 || chain.path("family").asText().equals("netdev")))
                 .allMatch(chain -> evaluate(chain, packet, Outcome.ACCEPTED) == Outcome.ACCEPTED);
     }
 
-    private static boolean concerns(JsonNode chain, FirewallPacket packet) {
+    private static boolean appliesTo(JsonNode chain, FirewallPacket packet) {
         String family = chain.path("family").asText();
         return family.equals("inet") || (Set.of("ip", "ip6").contains(family) && packet.has(family));
     }

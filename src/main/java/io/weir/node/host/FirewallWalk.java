@@ -61,9 +61,9 @@ final class FirewallWalk {
             if (name.equals("match")) {
                 matches = matches.and(FirewallMatch.of(statement.path(name), packet));
             } else if (name.equals("vmap")) {
-                return mapped(rule, statement.path(name), matches, jumps);
+                return applyVerdictMap(rule, statement.path(name), matches, jumps);
             } else if (isVerdict(name)) {
-                return decided(rule, statement, matches, jumps);
+                return applyVerdict(rule, statement, matches, jumps);
             } else if (!HARMLESS.contains(name)) {
                 matches = matches.and(FirewallMatch.MAYBE);
             }
@@ -90,13 +90,13 @@ final class FirewallWalk {
         };
     }
 
-    private Optional<Outcome> mapped(JsonNode rule, JsonNode map, FirewallMatch matches, int jumps) {
+    private Optional<Outcome> applyVerdictMap(JsonNode rule, JsonNode map, FirewallMatch matches, int jumps) {
         if (!map.path("data").has("set")) {
             return matches == FirewallMatch.NO ? Optional.empty() : Optional.of(Outcome.UNSURE);
         }
         for (JsonNode element : map.path("data").path("set")) {
             FirewallMatch one = matches.and(FirewallMatch.equal(map.path("key"), element.path(0), packet));
-            Optional<Outcome> outcome = decided(rule, element.path(1), one, jumps);
+            Optional<Outcome> outcome = applyVerdict(rule, element.path(1), one, jumps);
             if (outcome.isPresent()) {
                 return outcome;
             }
@@ -108,7 +108,7 @@ final class FirewallWalk {
      * Applies a rule's verdict. It may be unknown whether the rule matches. If such a rule leads to the {@code wanted}
      * outcome, evaluation continues, because that outcome is certain only if the later rules lead to it too.
      */
-    private Optional<Outcome> decided(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
+    private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {
             return Optional.empty();
         }

@@ -17,7 +17,7 @@ public final class HeapWatch {
     private static final long MIN_BYTES = 32L << 20;
 
     /** The size of the old generation after the last collection, in bytes. */
-    private long left;
+    private long bytesAfterLastGc;
 
     private HeapWatch() {}
 
@@ -31,9 +31,9 @@ public final class HeapWatch {
     }
 
     private void collectIfDue(MemoryPoolMXBean old) {
-        if (isDue(old.getUsage().getUsed(), left)) {
+        if (isDue(old.getUsage().getUsed(), bytesAfterLastGc)) {
             System.gc();
-            left = old.getUsage().getUsed();
+            bytesAfterLastGc = old.getUsage().getUsed();
         }
     }
 
@@ -41,9 +41,9 @@ public final class HeapWatch {
      * Whether at least half of the old generation may be garbage.
      *
      * @param used bytes in use now
-     * @param left bytes in use after the last collection
+     * @param bytesAfterLastGc bytes in use after the last collection
      */
-    static boolean isDue(long used, long left) {
-        return used > MIN_BYTES && used > 2 * left;
+    static boolean isDue(long used, long bytesAfterLastGc) {
+        return used > MIN_BYTES && used > 2 * bytesAfterLastGc;
     }
 }

@@ -50,16 +50,16 @@ public final class HeldVips {
 
     /**
      * @param roles the roles by VRRP instance
-     * @param runs whether keepalived is running
+     * @param isKeepalivedRunning whether keepalived is running
      * @param listeners the listeners' addresses; an empty value means any address
      * @param addresses this host's addresses, with their interfaces
      */
     static List<String> of(
             Map<String, VipRole> roles,
-            boolean runs,
+            boolean isKeepalivedRunning,
             Set<Optional<IpAddress>> listeners,
             Map<IpAddress, String> addresses) {
-        if (!runs && roles.values().stream().allMatch(role -> role instanceof VipRole.Stopped)) {
+        if (!isKeepalivedRunning && roles.values().stream().allMatch(role -> role instanceof VipRole.Stopped)) {
             return List.of();
         }
         List<String> assigned = listeners.stream()
@@ -106,7 +106,7 @@ public final class HeldVips {
      * Whether any program has a VRRP socket (IP protocol 112) in the calling thread's network namespace. This looks for
      * sockets because the service user cannot see other users' processes.
      */
-    public static boolean speaksVrrp() {
+    public static boolean hasVrrpSocket() {
         return Stream.of("raw", "raw6")
                 .map(table -> KernelFile.text("/proc/thread-self/net/" + table))
                 .anyMatch(VRRP_SOCKET.asPredicate());

@@ -43,10 +43,10 @@ public final class HostObstacles {
         return services(proxies.stream().filter(served -> served.proxy().option(ProxyOption.MODE) == Mode.NAT));
     }
 
-    private List<Finding> obstacles(Predicate<String> catchesReplies) {
-        return and(
-                host.of(services(proxies.stream()), paths, catchesReplies),
-                ofSources((sources, served) -> sources.of(served.proxy(), served.targets(), catchesReplies)));
+    private List<Finding> obstacles(Predicate<String> handlesReplies) {
+        return concat(
+                host.of(services(proxies.stream()), paths, handlesReplies),
+                checkSources((sources, served) -> sources.of(served.proxy(), served.targets(), handlesReplies)));
     }
 
     /** Warns if clients can bypass the listeners, some clients cannot be served, or a failover ends connections. */
@@ -54,17 +54,17 @@ public final class HostObstacles {
         List<Finding> exposed = settings.guards().protectTargets()
                 ? List.of()
                 : host.exposedTargets().of(routed(), paths).stream().toList();
-        return and(
+        return concat(
                 exposed,
-                ofSources((sources, served) -> sources.risks(served.proxy(), served.targets(), HeldVips::moving)));
+                checkSources((sources, served) -> sources.risks(served.proxy(), served.targets(), HeldVips::moving)));
     }
 
-    private List<Finding> ofSources(BiFunction<SourceObstacles, Served, Stream<Finding>> check) {
+    private List<Finding> checkSources(BiFunction<SourceObstacles, Served, Stream<Finding>> check) {
         try (RoutesToTargets routes = new RoutesToTargets()) {
             SourceObstacles sources = new SourceObstacles(settings, HostAddresses.read(), paths, routes::to);
             return proxies.stream()
                     .flatMap(served -> check.apply(sources, served))
-                    .limit(Obstacles.MOST)
+                    .limit(Obstacles.MAX_FINDINGS)
                     .toList();
         }
     }
@@ -72,13 +72,13 @@ public final class HostObstacles {
     /** Checks the host for a configuration that is not running yet. Does not resolve host names. */
     public static List<Finding> beforeStart(Desired desired) {
         Set<String> listening = HostListeners.interfaces(desired);
-        Predicate<String> catchesReplies = name -> listening.contains(name)
+        Predicate<String> handlesReplies = name -> listening.contains(name)
                 || desired.settings()
                         .replyInterfaces()
                         .map(names -> names.contains(name))
                         .orElse(true);
         HostObstacles check = fixed(desired);
-        return and(check.obstacles(catchesReplies), check.risks());
+        return concat(check.obstacles(handlesReplies), check.risks());
     }
 
     /** Returns only the warnings of {@link #beforeStart}. */
@@ -91,7 +91,7 @@ public final class HostObstacles {
         HostObstacles check = fixed(desired);
         Set<Family> families = HostAddresses.read().remoteFamilies(targets(check.routed()));
         List<Outage> forwardingOff = Forwarding.ofThisHost().outages(attached, families);
-        return and(Finding.of(Finding.Level.PROBLEM, forwardingOff), check.obstacles(attached::contains));
+        return concat(Finding.of(Finding.Level.PROBLEM, forwardingOff), check.obstacles(attached::contains));
     }
 
     /** Checks the host for a running node. Omits the problems that the node reports elsewhere. Never throws. */
@@ -103,7 +103,7 @@ public final class HostObstacles {
     public static List<String> atStart(Snapshot snapshot) {
         return describe(() -> {
             HostObstacles check = running(snapshot);
-            return and(check.obstacles(attached(snapshot)::contains), check.risks());
+            return concat(check.obstacles(attached(snapshot)::contains), check.risks());
         });
     }
 
@@ -116,8 +116,8 @@ public final class HostObstacles {
         }
     }
 
-    private static List<Finding> and(List<Finding> some, List<Finding> more) {
-        return Stream.concat(some.stream(), more.stream()).toList();
+    private static List<Finding> concat(List<Finding> first, List<Finding> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
     }
 
     private static Set<String> attached(Snapshot snapshot) {

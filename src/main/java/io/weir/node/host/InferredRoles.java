@@ -23,7 +23,7 @@ public final class InferredRoles implements VipWatch.Inference {
 
     @Override
     public Optional<Map<String, Told>> roles(Path fifo) {
-        if (!HeldVips.speaksVrrp()) {
+        if (!HeldVips.hasVrrpSocket()) {
             return Optional.empty();
         }
         HostAddresses host = HostAddresses.read();

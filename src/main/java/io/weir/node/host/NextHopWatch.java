@@ -41,7 +41,7 @@ public final class NextHopWatch implements AutoCloseable {
 
     /** Starts the background task. Routes are not scanned until {@link #changed} is first called. */
     public NextHopWatch start() {
-        scheduler.loop("next-hops", this::follow);
+        scheduler.loop("next-hops", this::awaitAndScan);
         return this;
     }
 
@@ -52,7 +52,7 @@ public final class NextHopWatch implements AutoCloseable {
         changes.release();
     }
 
-    private void follow() throws InterruptedException {
+    private void awaitAndScan() throws InterruptedException {
         if (changes.tryAcquire(POLL_SECONDS, TimeUnit.SECONDS) || hasTargets) {
             changes.drainPermits();
             long start = System.nanoTime();

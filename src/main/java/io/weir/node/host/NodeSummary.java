@@ -16,10 +16,11 @@ public final class NodeSummary {
         }
         List<TargetStatus> targets =
                 snapshot.proxies().stream().flatMap(proxy -> proxy.allTargets()).toList();
-        long without = targets.stream().filter(target -> target.weight() == 0).count();
+        long zeroWeight =
+                targets.stream().filter(target -> target.weight() == 0).count();
         String summary = Plural.of(snapshot.proxies().size(), "proxy", "proxies") + ", "
                 + Plural.of(targets.size(), "target")
-                + (without == 0 ? "" : ", " + without + " of them without new connections");
+                + (zeroWeight == 0 ? "" : ", " + zeroWeight + " of them without new connections");
         return snapshot.unattached()
                 .flatMap(why -> why.lines().findFirst()) // omit the verifier's log
                 .map(why -> summary + "; " + why)

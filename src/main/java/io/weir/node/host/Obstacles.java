@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  */
 public final class Obstacles {
 
-    static final int MOST = 20;
+    static final int MAX_FINDINGS = 20;
 
     private final Optional<Firewall> firewall;
     private final List<Held> addresses;
@@ -53,29 +53,30 @@ public final class Obstacles {
      * Returns one problem for each host setting that blocks these services.
      *
      * @param paths the interface that leads to each target
-     * @param catchesReplies whether the data path handles replies on an interface
+     * @param handlesReplies whether the data path handles replies on an interface
      */
-    public List<Finding> of(List<Service> services, Map<Endpoint, String> paths, Predicate<String> catchesReplies) {
+    public List<Finding> of(List<Service> services, Map<Endpoint, String> paths, Predicate<String> handlesReplies) {
         Set<IpAddress> own = new HashSet<>();
         addresses.forEach(held -> own.add(held.address()));
         Set<String> found = new LinkedHashSet<>();
         for (Service service : services) {
             Listen listen = service.listen();
             for (String from : listen.interfaces()) {
-                unanswered(listen, from).ifPresent(found::add);
+                arpIgnored(listen, from).ifPresent(found::add);
                 for (Endpoint target : new TreeSet<>(service.targets())) {
-                    String by = paths.get(target);
-                    if (found.size() >= MOST) {
+                    String via = paths.get(target);
+                    if (found.size() >= MAX_FINDINGS) {
                         break;
                     } else if (target.address().isLoopback() || own.contains(target.address())) {
-                        dropped(listen, arriving(from, listen, target)).ifPresent(found::add);
-                    } else if (by != null && !catchesReplies.test(by)) {
-                        dropped(listen, replying(by, listen, from, target)).ifPresent(found::add);
+                        dropped(listen, toLocalTarget(from, listen, target)).ifPresent(found::add);
+                    } else if (via != null && !handlesReplies.test(via)) {
+                        dropped(listen, fromRemoteTarget(via, listen, from, target))
+                                .ifPresent(found::add);
                     }
                 }
             }
         }
-        return found.stream().limit(MOST).map(Finding::problem).toList();
+        return found.stream().limit(MAX_FINDINGS).map(Finding::problem).toList();
     }
 
     /** Reports a firewall that drops connections from peers on an interface. */
@@ -107,33 +108,33 @@ public final class Obstacles {
      * @param rule an nft rule that would accept the traffic
      * @param packet builds a sample packet for a protocol name
      */
-    private record Need(String what, String rule, Function<String, FirewallPacket> packet) {}
+    private record RequiredTraffic(String what, String rule, Function<String, FirewallPacket> packet) {}
 
-    private static Need arriving(String from, Listen listen, Endpoint target) {
+    private static RequiredTraffic toLocalTarget(String from, Listen listen, Endpoint target) {
         // Packets for ::1 reach the firewall on lo, because the data path redirects them there.
-        boolean isByLoopback =
+        boolean isViaLoopback =
                 target.address().family() == Family.V6 && target.address().isLoopback();
-        String by = isByLoopback ? "lo" : from;
-        return new Need(
+        String via = isViaLoopback ? "lo" : from;
+        return new RequiredTraffic(
                 "client traffic to the target " + target + " on this host",
-                "iifname \"" + by + "\" PROTOCOL dport " + ports(listen, target) + " accept",
+                "iifname \"" + via + "\" PROTOCOL dport " + ports(listen, target) + " accept",
                 protocol -> FirewallPacket.input(
                         target.address().family(),
                         protocol,
-                        by,
+                        via,
                         Optional.of(target.orPort(listen.port()).port())));
     }
 
     /** Describes a target's replies. conntrack never sees the requests, so it classifies TCP replies as invalid. */
-    private static Need replying(String by, Listen listen, String to, Endpoint target) {
-        return new Need(
-                "the replies of the target " + target + ", which the data path does not handle on " + by,
-                "iifname \"" + by + "\" PROTOCOL sport " + ports(listen, target) + " accept",
+    private static RequiredTraffic fromRemoteTarget(String via, Listen listen, String to, Endpoint target) {
+        return new RequiredTraffic(
+                "the replies of the target " + target + ", which the data path does not handle on " + via,
+                "iifname \"" + via + "\" PROTOCOL sport " + ports(listen, target) + " accept",
                 protocol -> new FirewallPacket(
                         "forward",
                         target.address().family(),
                         protocol,
-                        by,
+                        via,
                         Optional.of(to),
                         Optional.of(target.orPort(listen.port()).port()),
                         Optional.empty(),
@@ -150,28 +151,28 @@ public final class Obstacles {
      * Returns advice if the firewall drops the traffic. A listener for both TCP and UDP counts as blocked only if both
      * protocols are dropped, because its clients often use only one.
      */
-    private Optional<String> dropped(Listen listen, Need need) {
+    private Optional<String> dropped(Listen listen, RequiredTraffic traffic) {
         Optional<String> chain = Optional.empty();
         for (Protocol protocol : listen.protocols()) {
-            FirewallPacket packet = need.packet().apply(protocol.name().toLowerCase(Locale.ROOT));
+            FirewallPacket packet = traffic.packet().apply(protocol.name().toLowerCase(Locale.ROOT));
             chain = firewall.flatMap(rules -> rules.dropping(packet));
             if (chain.isEmpty()) {
                 return Optional.empty();
             }
         }
         String protocol = listen.protocols().contains(Protocol.TCP) ? "tcp" : "udp";
-        return chain.map(
-                place -> "the firewall (" + place + ") drops " + need.what() + ": accept it there, as with nft insert"
-                        + " rule " + place + " " + need.rule().replace("PROTOCOL", protocol));
+        return chain.map(place ->
+                "the firewall (" + place + ") drops " + traffic.what() + ": accept it there, as with nft insert"
+                        + " rule " + place + " " + traffic.rule().replace("PROTOCOL", protocol));
     }
 
     /**
      * Returns advice if {@code arp_ignore} stops the kernel from answering ARP for a VIP that is assigned to another
      * interface. This matters only if the VIP is in the clients' own subnet.
      */
-    private Optional<String> unanswered(Listen listen, String name) {
+    private Optional<String> arpIgnored(Listen listen, String name) {
         Optional<IpAddress> vip = listen.address().filter(address -> address.family() == Family.V4);
-        if (vip.isEmpty() || addresses.stream().anyMatch(held -> isAt(held, name, vip.get()))) {
+        if (vip.isEmpty() || addresses.stream().anyMatch(held -> isOnInterface(held, name, vip.get()))) {
             return Optional.empty();
         }
         boolean isNeighbour = addresses.stream()
@@ -193,7 +194,7 @@ public final class Obstacles {
     }
 
     /** Whether the address is on the interface, or on a device on top of it such as keepalived's macvlan. */
-    private boolean isAt(Held held, String name, IpAddress address) {
+    private boolean isOnInterface(Held held, String name, IpAddress address) {
         return held.address().equals(address)
                 && (held.interfaceName().equals(name)
                         || kernel.stacked().apply(name).contains(held.interfaceName()));

@@ -36,7 +36,7 @@ public final class ReadyFile implements AutoCloseable {
     private final LineFile file;
     private final Supplier<Snapshot> snapshots;
     private final Supplier<Optional<String>> outOfSync;
-    private final Supplier<Optional<String>> standstill;
+    private final Supplier<Optional<String>> otherObstacle;
     private final Thread thread;
     private boolean wasInSync;
     private boolean failing;
@@ -45,14 +45,14 @@ public final class ReadyFile implements AutoCloseable {
 
     /**
      * @param outOfSync supplies the reason why the node is not in sync with its peers, or empty
-     * @param standstill supplies any other reason why this host may not take VIPs, such as standby
+     * @param otherObstacle supplies any other reason why this host may not take VIPs, such as standby
      */
     public ReadyFile(
             Path pinPath,
             Supplier<Snapshot> snapshots,
             Supplier<Optional<String>> outOfSync,
-            Supplier<Optional<String>> standstill) {
-        this.standstill = standstill;
+            Supplier<Optional<String>> otherObstacle) {
+        this.otherObstacle = otherObstacle;
         this.file = RuntimeFile.READY.of(pinPath);
         this.snapshots = snapshots;
         this.outOfSync = outOfSync;
@@ -63,7 +63,7 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     /** Whether the file contains "ready". If so, the data path has already received the peers' connections. */
-    public static boolean saysReady(Path pinPath) {
+    public static boolean isReady(Path pinPath) {
         return RuntimeFile.READY.of(pinPath).text().strip().equals(READY);
     }
 
@@ -94,9 +94,9 @@ public final class ReadyFile implements AutoCloseable {
         try {
             update();
             failing = false;
-        } catch (RuntimeException broken) {
+        } catch (RuntimeException failed) {
             if (!failing) {
-                LOG.error("cannot determine whether this host is ready; {} is unchanged", file.path(), broken);
+                LOG.error("cannot determine whether this host is ready; {} is unchanged", file.path(), failed);
             }
             failing = true;
         }
@@ -123,7 +123,7 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     private Optional<String> whyNot() {
-        Optional<String> stopped = detached(snapshots.get()).or(standstill);
+        Optional<String> stopped = detached(snapshots.get()).or(otherObstacle);
         if (stopped.isPresent() || wasInSync) {
             return stopped;
         }

@@ -33,17 +33,17 @@ record SourceObstacles(
     private static final int MAX_PORTS = 32_768;
 
     /** Returns the problems that stop traffic. */
-    Stream<Finding> of(Proxy proxy, Set<Endpoint> targets, Predicate<String> catchesReplies) {
-        Stream<String> unseen = targets.stream()
+    Stream<Finding> of(Proxy proxy, Set<Endpoint> targets, Predicate<String> handlesReplies) {
+        Stream<String> unattached = targets.stream()
                 .filter(target -> proxy.translatesSource() && paths.containsKey(target))
                 .map(paths::get)
-                .filter(catchesReplies.negate())
+                .filter(handlesReplies.negate())
                 .sorted()
                 .distinct()
                 .map(name -> "the targets of " + proxy.name() + " reply to its source addresses on " + name
                         + ", where the data path is not attached: add it to :reply-interfaces");
         return Stream.of(
-                        unseen,
+                        unattached,
                         offLink(proxy, targets),
                         reachedFromVip(proxy, targets),
                         foreignTunnelSources(proxy),
@@ -113,16 +113,17 @@ record SourceObstacles(
                     + ", and leaves few for source ports: write :source-addresses with another address");
         }
         // Skip the check below on a VRRP backup, which has neither the VIP nor the source addresses.
-        boolean serves = settings.bgp().enabled()
+        boolean isActive = settings.bgp().enabled()
                 || proxy.listen()
                         .address()
                         .map(host::has)
                         .orElse(settings.control().vrrpNotifyFifo().isEmpty());
         return Optional.of(address)
-                .filter(_ -> use.origin() == Origin.LISTED && serves && !host.has(address))
+                .filter(_ -> use.origin() == Origin.LISTED && isActive && !host.has(address))
                 .flatMap(host::linkOf)
                 .map(name -> "the source address " + address + " of " + proxy.name()
-                        + " is not an address of this host, so its targets cannot reply: ip address add " + address + "/"
+                        + " is not an address of this host, so its targets cannot reply: ip address add " + address
+                        + "/"
                         + address.family().bits() + " dev " + name
                         + ", or in a pair add it to keepalived's virtual_ipaddress");
     }
@@ -145,7 +146,7 @@ record SourceObstacles(
                 .filter(use -> hasPeer
                         && !isRouted
                         && !proxy.listen().address().equals(use.address())
-                        && stays(use, targets, moving.get()))
+                        && isLeftBehindInFailover(use, targets, moving.get()))
                 .map(
                         use -> "the source address " + use.address().orElseThrow() + " of " + proxy.name()
                                 + " does not move with the VIP, so its connections end at a failover: write :source-addresses with an address that keepalived moves");
@@ -153,7 +154,7 @@ record SourceObstacles(
                 .flatMap(lines -> lines.map(Finding::warning));
     }
 
-    private boolean stays(SourceUse use, Set<Endpoint> targets, Optional<Set<IpAddress>> moving) {
+    private boolean isLeftBehindInFailover(SourceUse use, Set<Endpoint> targets, Optional<Set<IpAddress>> moving) {
         IpAddress address = use.address().orElseThrow();
         return use.origin() == Origin.HOST
                 || moving.map(all -> !all.contains(address))

@@ -24,45 +24,48 @@ public final class SystemdNotifier implements AutoCloseable {
     /** If the status is unchanged, a watchdog message is sent only once in this many polls. */
     private static final int WATCHDOG_INTERVALS = 10;
 
-    private final Consumer<String> messages;
-    private final Consumer<String> offers;
+    private final Consumer<String> blockingSender;
+    private final Consumer<String> nonBlockingSender;
     private final Lock sending = new ReentrantLock();
     private final Supplier<String> status;
-    private final BooleanSupplier works;
+    private final BooleanSupplier isResponsive;
     private final Thread thread;
     private volatile String sentStatus = "";
     private boolean failing;
 
     /**
-     * @param messages sends a message, and may block
-     * @param offers sends a message, and throws instead of blocking
-     * @param works whether the node still handles events
+     * @param blockingSender sends a message, and may block
+     * @param nonBlockingSender sends a message, and throws instead of blocking
+     * @param isResponsive whether the node still handles events
      */
     SystemdNotifier(
-            Consumer<String> messages, Consumer<String> offers, Supplier<String> status, BooleanSupplier works) {
-        this.messages = messages;
-        this.offers = offers;
+            Consumer<String> blockingSender,
+            Consumer<String> nonBlockingSender,
+            Supplier<String> status,
+            BooleanSupplier isResponsive) {
+        this.blockingSender = blockingSender;
+        this.nonBlockingSender = nonBlockingSender;
         this.status = status;
-        this.works = works;
+        this.isResponsive = isResponsive;
         send("READY=1");
         this.thread = Thread.ofVirtual().name("weir-service").start(this::run);
     }
 
     /** Returns a notifier if the service manager has set {@code NOTIFY_SOCKET}. */
-    public static Optional<SystemdNotifier> ofThisProcess(Supplier<String> status, BooleanSupplier works) {
+    public static Optional<SystemdNotifier> ofThisProcess(Supplier<String> status, BooleanSupplier isResponsive) {
         return Optional.ofNullable(System.getenv("NOTIFY_SOCKET"))
                 .map(path -> new SystemdNotifier(
                         message -> NotifySocket.send(path, message),
                         message -> NotifySocket.offer(path, message),
                         status,
-                        works));
+                        isResponsive));
     }
 
     private void run() {
         try {
             for (int tick = 1; ; tick++) {
                 Thread.sleep(INTERVAL);
-                if (works.getAsBoolean() && (tick % WATCHDOG_INTERVALS == 0 || !now().equals(sentStatus))) {
+                if (isResponsive.getAsBoolean() && (tick % WATCHDOG_INTERVALS == 0 || !now().equals(sentStatus))) {
                     send("WATCHDOG=1");
                 }
             }
@@ -92,7 +95,7 @@ public final class SystemdNotifier implements AutoCloseable {
         try {
             String now = now();
             if (!now.equals(sentStatus)) {
-                offers.accept("STATUS=" + now);
+                nonBlockingSender.accept("STATUS=" + now);
                 sentStatus = now;
             }
         } catch (KernelException failed) {
@@ -107,7 +110,7 @@ public final class SystemdNotifier implements AutoCloseable {
         sending.lock();
         try {
             String now = now();
-            messages.accept(now.equals(sentStatus) ? message : message + "\nSTATUS=" + now);
+            blockingSender.accept(now.equals(sentStatus) ? message : message + "\nSTATUS=" + now);
             sentStatus = now;
             failing = false;
         } catch (KernelException failed) {

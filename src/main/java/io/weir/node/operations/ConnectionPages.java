@@ -40,9 +40,9 @@ final class ConnectionPages {
     private final IndexLookup names;
     private final int readAhead;
     private final Executor whenIdle;
-    private final Deque<Waiting> waiting = new ArrayDeque<>();
+    private final Deque<CachedListing> cache = new ArrayDeque<>();
 
-    private record Waiting(ConnectionFilter filter, Cursor after, Listing listing) {}
+    private record CachedListing(ConnectionFilter filter, Cursor after, Listing listing) {}
 
     ConnectionPages(TrackedFlows flows, IndexLookup names) {
         this(flows, names, READ_AHEAD, CompletableFuture.delayedExecutor(IDLE.toSeconds(), TimeUnit.SECONDS));
@@ -64,7 +64,7 @@ final class ConnectionPages {
         try {
             Page page = listing.next(limit);
             if (page.next().isPresent() && after.isPresent()) {
-                keep(new Waiting(filter, page.next().get(), listing));
+                keep(new CachedListing(filter, page.next().get(), listing));
                 kept = true;
             } else {
                 // Discard any listing cached for the next page: it predates this request, and may lack connections.
@@ -79,24 +79,24 @@ final class ConnectionPages {
     }
 
     private synchronized Optional<Listing> take(ConnectionFilter filter, Cursor after) {
-        Optional<Waiting> found = waiting.stream()
+        Optional<CachedListing> found = cache.stream()
                 .filter(cached ->
                         cached.after().equals(after) && cached.filter().equals(filter))
                 .findFirst();
-        found.ifPresent(waiting::remove);
-        return found.map(Waiting::listing);
+        found.ifPresent(cache::remove);
+        return found.map(CachedListing::listing);
     }
 
-    private synchronized void keep(Waiting cached) {
-        waiting.add(cached);
-        if (waiting.size() > MAX_LISTINGS) {
-            drop(waiting.getFirst());
+    private synchronized void keep(CachedListing cached) {
+        cache.add(cached);
+        if (cache.size() > MAX_LISTINGS) {
+            drop(cache.getFirst());
         }
         whenIdle.execute(() -> drop(cached));
     }
 
-    private synchronized void drop(Waiting cached) {
-        if (waiting.remove(cached)) {
+    private synchronized void drop(CachedListing cached) {
+        if (cache.remove(cached)) {
             cached.listing().close();
         }
     }
@@ -111,7 +111,7 @@ final class ConnectionPages {
         private Optional<Cursor> reached;
 
         /** The key of the next page's first connection. It is read ahead to find out whether a next page exists. */
-        private final List<Cursor> beyond = new ArrayList<>();
+        private final List<Cursor> nextPageStart = new ArrayList<>();
 
         Listing(ConnectionFilter filter, Optional<Cursor> after, int capacity) {
             this.filter = filter;
@@ -128,7 +128,7 @@ final class ConnectionPages {
                     return Page.of(found, sources, Optional.empty());
                 }
                 for (TrackedFlow tracked : flows.find(positions)) {
-                    Optional<Entry> entry = shown(tracked);
+                    Optional<Entry> entry = visibleEntry(tracked);
                     // Avoid a capturing lambda here, because creating one is slow without the C2 compiler.
                     if (entry.isPresent()) {
                         found.add(entry.get());
@@ -136,15 +136,15 @@ final class ConnectionPages {
                     }
                 }
             }
-            beyond.add(Cursor.of(found.removeLast().flow()));
+            nextPageStart.add(Cursor.of(found.removeLast().flow()));
             sources.removeLast();
             return Page.of(found, sources, Optional.of(Cursor.of(found.getLast().flow())));
         }
 
         /** Returns the keys of the next connections, at most {@code wanted}; an empty list at the end. */
         private List<Cursor> positions(long wanted) {
-            List<Cursor> positions = new ArrayList<>(beyond);
-            beyond.clear();
+            List<Cursor> positions = new ArrayList<>(nextPageStart);
+            nextPageStart.clear();
             SortedCursors sorted =
                     ahead.filter(kept -> !kept.isEmpty() || kept.isComplete()).orElseGet(this::walk);
             while (positions.size() < wanted && !sorted.isEmpty()) {
@@ -167,7 +167,7 @@ final class ConnectionPages {
                 Cursor position = Cursor.of(tracked.flow());
                 if ((reached.isEmpty() || position.compareTo(reached.get()) > 0)
                         && sorted.mayKeep(position)
-                        && shown(tracked).isPresent()) {
+                        && visibleEntry(tracked).isPresent()) {
                     sorted.add(position);
                 }
                 return true;
@@ -175,7 +175,7 @@ final class ConnectionPages {
             return sorted;
         }
 
-        private Optional<Entry> shown(TrackedFlow tracked) {
+        private Optional<Entry> visibleEntry(TrackedFlow tracked) {
             Entry entry = new Entry(tracked.flow(), names.proxy(tracked.proxy()), names.target(tracked.target()));
             return !tracked.silent() && filter.matches(entry) ? Optional.of(entry) : Optional.empty();
         }

@@ -58,7 +58,7 @@ public final class ClusterService implements AutoCloseable {
     private Snapshot seen = Snapshot.NONE;
     private volatile Supplier<Optional<String>> revisions = Optional::empty;
 
-    private final OrphanWait orphans = new OrphanWait(this::askForOrphans);
+    private final OrphanWait orphans = new OrphanWait(this::queryOrphans);
 
     private ClusterService(NodeId self, Cluster settings, boolean resumed) {
         this.settings = settings;
@@ -83,7 +83,7 @@ public final class ClusterService implements AutoCloseable {
                                 .map(NodeId::new)
                                 .orElseGet(() -> NodeIdFile.of(StateDirectory.file("node-id", settings.pinPath()))),
                         AdvertisedAddress.bound(wanted),
-                        ReadyFile.saysReady(settings.pinPath())))
+                        ReadyFile.isReady(settings.pinPath())))
                 : Optional.empty();
     }
 
@@ -291,11 +291,11 @@ public final class ClusterService implements AutoCloseable {
                 .or(() -> flows.isPresent() && membership.present().size() > 1 ? orphans.obstacle() : Optional.empty());
     }
 
-    private Optional<String> askForOrphans() {
+    private Optional<String> queryOrphans() {
         return askPeers()
                 .holderOfOrphans(membership.self(), replication())
-                .map(peer ->
-                        membership.nameOf(peer) + " holds connections of an absent node, which no node has taken over yet");
+                .map(peer -> membership.nameOf(peer)
+                        + " holds connections of an absent node, which no node has taken over yet");
     }
 
     /**

@@ -87,12 +87,12 @@ final class Comparison implements AutoCloseable {
     /** The changes from this node's configuration to the peer's; empty if the peer does not respond. */
     Optional<List<Change>> difference(NodeId peer) {
         CompletableFuture<String> answer = pendingRequests.computeIfAbsent(peer, _ -> new CompletableFuture<>());
-        String there = links.send(peer, new ConfigFrame.Show().bytes())
+        String peerText = links.send(peer, new ConfigFrame.Show().bytes())
                 ? answer.completeOnTimeout("", TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .join()
                 : "";
         pendingRequests.remove(peer, answer);
-        return there.isEmpty() ? Optional.empty() : Optional.of(ServedText.between(text(), there));
+        return peerText.isEmpty() ? Optional.empty() : Optional.of(ServedText.between(text(), peerText));
     }
 
     @Override

@@ -68,9 +68,9 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
                     changed.put(file, read);
                     return;
                 }
-            } catch (IllegalArgumentException wrong) {
+            } catch (IllegalArgumentException invalid) {
                 if (!isStale) {
-                    errors.add(new ConfigError("", 0, String.valueOf(wrong.getMessage())));
+                    errors.add(new ConfigError("", 0, String.valueOf(invalid.getMessage())));
                     return;
                 }
             }

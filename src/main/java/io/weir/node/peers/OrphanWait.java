@@ -12,13 +12,13 @@ import java.util.function.Supplier;
  */
 final class OrphanWait {
 
-    private static final long ASK_AGAIN_MILLIS = 250;
-    private static final Optional<String> UNASKED =
+    private static final long RETRY_MILLIS = 250;
+    private static final Optional<String> NOT_QUERIED =
             Optional.of("the peers have not yet reported whose connections they hold");
 
     private final Supplier<Optional<String>> ask;
-    private CompletableFuture<Optional<String>> question = CompletableFuture.completedFuture(UNASKED);
-    private Optional<String> lastAnswer = UNASKED;
+    private CompletableFuture<Optional<String>> pendingQuery = CompletableFuture.completedFuture(NOT_QUERIED);
+    private Optional<String> lastResult = NOT_QUERIED;
 
     /** @param ask queries the peers and returns the reason to wait, if any; may take seconds */
     OrphanWait(Supplier<Optional<String>> ask) {
@@ -27,14 +27,14 @@ final class OrphanWait {
 
     /** Returns the reason to keep waiting, without blocking. After the first empty result, all results are empty. */
     Optional<String> obstacle() {
-        if (question.isDone() && question.join().isPresent()) {
-            lastAnswer = question.join();
-            long delay = lastAnswer.equals(UNASKED) ? 0 : ASK_AGAIN_MILLIS;
-            question = CompletableFuture.supplyAsync(
+        if (pendingQuery.isDone() && pendingQuery.join().isPresent()) {
+            lastResult = pendingQuery.join();
+            long delay = lastResult.equals(NOT_QUERIED) ? 0 : RETRY_MILLIS;
+            pendingQuery = CompletableFuture.supplyAsync(
                             ask,
                             CompletableFuture.delayedExecutor(delay, TimeUnit.MILLISECONDS, Thread.ofVirtual()::start))
                     .exceptionally(failed -> Optional.of("cannot query the peers: " + failed));
         }
-        return question.getNow(lastAnswer);
+        return pendingQuery.getNow(lastResult);
     }
 }

@@ -145,8 +145,7 @@ final class RevisionRunner implements Runner {
                     : unresolved.apply(newHosts(before, desired)).stream()
                             .sorted()
                             .findFirst()
-                            .map(host -> "no address is known for " + host
-                                    + ": correct the name, or add it to DNS")
+                            .map(host -> "no address is known for " + host + ": correct the name, or add it to DNS")
                             .or(() -> TrialPlan.shortage(engine.trial(desired)));
             checked = Optional.of(new Checked(revision.id(), before.settings(), desired));
             return new Verdict(revision.id(), refusal.orElse(""), isDryRun ? stranded(desired) : Map.of());

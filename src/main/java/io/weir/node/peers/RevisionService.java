@@ -379,7 +379,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     }
 
     /** Returns why this node must not take the VIPs: it has no revision, or it cannot run a peer's revision. */
-    public Optional<String> yields() {
+    public Optional<String> vipObstacle() {
         Agreement.View seen = view;
         return seen.running().isEmpty()
                 ? Optional.of("this node has no revision yet: it waits for a peer, or for 'weir apply'")

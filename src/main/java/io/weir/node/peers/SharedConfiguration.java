@@ -155,7 +155,8 @@ public final class SharedConfiguration implements AutoCloseable {
         return view.history().lost().stream()
                 .findFirst()
                 .filter(_ -> !view.isCatchingUp())
-                .map(lost -> "nodes were changed while they were apart, and the revision of " + lost.origin().node() + " is not active (" + lost.id()
+                .map(lost -> "nodes were changed while they were apart, and the revision of "
+                        + lost.origin().node() + " is not active (" + lost.id()
                         + "): see 'weir history', then 'weir confirm' or 'weir rollback'");
     }
 

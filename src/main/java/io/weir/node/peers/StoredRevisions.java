@@ -195,11 +195,12 @@ public record StoredRevisions(
                 if (SharedText.mayRead(file.toString(), lists)
                         && Files.exists(file)
                         && !PrefixFiles.read(file).equals(stored)) {
-                    warnings.add(file + " differs from the stored list, which is used at startup: 'weir reload' loads the file");
+                    warnings.add(file
+                            + " differs from the stored list, which is used at startup: 'weir reload' loads the file");
                 }
-            } catch (IllegalArgumentException wrong) {
-                warnings.add(
-                        wrong.getMessage() + "; 'weir reload' refuses such a file, and the stored list is used at startup");
+            } catch (IllegalArgumentException invalid) {
+                warnings.add(invalid.getMessage()
+                        + "; 'weir reload' refuses such a file, and the stored list is used at startup");
             }
         });
         return warnings;

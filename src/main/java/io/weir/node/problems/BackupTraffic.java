@@ -59,7 +59,8 @@ public final class BackupTraffic {
                 .map(vip -> new Outage(
                         Kind.TRAFFIC_ON_BACKUP,
                         vip.toString(),
-                        "this backup carries traffic of the VIP " + vip + ", which would stop if this node stopped: neighbours have"
+                        "this backup carries traffic of the VIP " + vip
+                                + ", which would stop if this node stopped: neighbours have"
                                 + " kept its MAC address; set garp_master_refresh in keepalived's file on each node"))
                 .toList();
     }

@@ -20,13 +20,13 @@ public final class EmptyGroups {
     /** @param localFaults the targets to which this host has no route or link */
     public static List<Outage> find(Snapshot snapshot, Set<ProxyTarget> localFaults) {
         return snapshot.proxies().stream()
-                .filter(proxy -> proxy.groups().anyMatch(group -> hasNoneLeft(proxy, group)))
+                .filter(proxy -> proxy.groups().anyMatch(group -> hasNoUsableTarget(proxy, group)))
                 .map(proxy -> outage(proxy, localFaults))
                 .toList();
     }
 
     /** Whether a group has no usable target. Ignores targets of an address family for which the proxy has no VIP. */
-    private static boolean hasNoneLeft(ProxyStatus proxy, List<TargetStatus> group) {
+    private static boolean hasNoUsableTarget(ProxyStatus proxy, List<TargetStatus> group) {
         List<IpAddress> vips = proxy.proxy().listen().addresses();
         return group.stream()
                 .filter(target -> vips.isEmpty()
@@ -48,7 +48,7 @@ public final class EmptyGroups {
                         groups.put(name + " from " + route.route().source().text(), route.targets()));
         proxy.sniRoutes()
                 .forEach(route -> groups.put(name + " for " + route.route().hostname(), route.targets()));
-        groups.values().removeIf(group -> !hasNoneLeft(proxy, group));
+        groups.values().removeIf(group -> !hasNoUsableTarget(proxy, group));
         Map.Entry<String, List<TargetStatus>> first =
                 groups.entrySet().iterator().next();
         String where =

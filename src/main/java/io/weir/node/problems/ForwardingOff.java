@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /** Finds disabled IP forwarding where proxies need it: in NAT mode, for targets on other hosts. */
 public final class ForwardingOff {
 
-    private volatile Optional<String> standstill = Optional.empty();
+    private volatile Optional<String> totalFailure = Optional.empty();
 
     public List<Outage> find(Snapshot snapshot, Forwarding forwarding, HostAddresses host) {
         long others = snapshot.proxies().stream()
@@ -37,7 +37,7 @@ public final class ForwardingOff {
                 && targets.stream().noneMatch(target -> host.has(target.address()))
                 && families.stream()
                         .allMatch(family -> listening.stream().allMatch(name -> forwarding.isOff(name, family)));
-        standstill = outages.stream().filter(_ -> stopsAll).map(Outage::text).findFirst();
+        totalFailure = outages.stream().filter(_ -> stopsAll).map(Outage::text).findFirst();
         return outages;
     }
 
@@ -45,8 +45,8 @@ public final class ForwardingOff {
      * Returns a reason if the last poll found that this host can serve no client. The node gives up its VIPs only in
      * that case, because forwarding may be disabled on the peer too, and partial service is better than none.
      */
-    public Optional<String> standstill() {
-        return standstill;
+    public Optional<String> totalFailure() {
+        return totalFailure;
     }
 
     private static List<String> attached(Snapshot snapshot, Purpose purpose) {

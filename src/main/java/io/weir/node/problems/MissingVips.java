@@ -35,7 +35,7 @@ import java.util.stream.Collectors;
  */
 public final class MissingVips {
 
-    private final BooleanSupplier speaksVrrp;
+    private final BooleanSupplier hasVrrpSocket;
     private final BiFunction<Set<IpAddress>, HostAddresses, Set<IpAddress>> unanswered;
     private final VipOwnerRecord stored;
     private final Map<IpAddress, Holding> held;
@@ -46,14 +46,14 @@ public final class MissingVips {
     private boolean areRolesStale;
 
     /**
-     * @param speaksVrrp whether a VRRP daemon runs on this host
+     * @param hasVrrpSocket whether a VRRP daemon runs on this host
      * @param unanswered selects the addresses for which no neighbour answers
      */
     public MissingVips(
-            BooleanSupplier speaksVrrp,
+            BooleanSupplier hasVrrpSocket,
             BiFunction<Set<IpAddress>, HostAddresses, Set<IpAddress>> unanswered,
             VipOwnerRecord stored) {
-        this.speaksVrrp = speaksVrrp;
+        this.hasVrrpSocket = hasVrrpSocket;
         this.unanswered = unanswered;
         this.stored = stored;
         this.held = new TreeMap<>(stored.read());
@@ -67,10 +67,10 @@ public final class MissingVips {
                         .isPresent()) {
             return List.of(); // with BGP, the VIPs are routed to this host and need not be assigned to it
         }
-        boolean speaks = speaksVrrp.getAsBoolean();
-        hasSeenVrrp |= speaks;
+        boolean isVrrpRunning = hasVrrpSocket.getAsBoolean();
+        hasSeenVrrp |= isVrrpRunning;
         areRolesStale = hasSeenVrrp
-                && !speaks
+                && !isVrrpRunning
                 && reported.values().stream()
                         .anyMatch(role -> role instanceof VipRole.Master || role instanceof VipRole.Backup);
         Map<String, VipRole> roles = areRolesStale ? Map.of() : reported;
@@ -103,15 +103,15 @@ public final class MissingVips {
                     .forEach(vip ->
                             outages.add(new Outage(Kind.VIP_MISSING, vip.toString(), UnansweredAddresses.text(vip))));
         }
-        Map<IpAddress, Holding> lasting = new TreeMap<>(held);
+        Map<IpAddress, Holding> toStore = new TreeMap<>(held);
         // Do not store off-link VIPs, because after a restart they may be routed to this host and need no address.
-        lasting.keySet().removeIf(vip -> !host.isOnLink(vip));
-        stored.write(lasting);
+        toStore.keySet().removeIf(vip -> !host.isOnLink(vip));
+        stored.write(toStore);
         return outages;
     }
 
     /** Returns a warning if the last poll found that keepalived has exited without reporting STOP. */
-    public Optional<String> silentEnd() {
+    public Optional<String> staleRoles() {
         return Optional.of("keepalived has exited without reporting it, so the roles are out of date"
                         + " and this host neither takes nor gives up a VIP: systemctl restart keepalived")
                 .filter(_ -> areRolesStale);

@@ -31,7 +31,7 @@ public final class OutageWatch implements AutoCloseable {
     private final LogPause failures;
     private final Map<Kind, Source> sources = new EnumMap<>(Kind.class);
     private final Scheduler scheduler = new Scheduler();
-    private volatile List<Seen> begun = List.of();
+    private volatile List<Seen> ongoing = List.of();
     private Consumer<List<Outage>> listener = _ -> {};
 
     /** A detector of one kind of problem, and the problems that it reported at the last poll, by subject. */
@@ -60,17 +60,17 @@ public final class OutageWatch implements AutoCloseable {
                         .toList());
     }
 
-    public synchronized void afterLook(Consumer<List<Outage>> consumer) {
+    public synchronized void afterPoll(Consumer<List<Outage>> consumer) {
         listener = consumer;
     }
 
     public void start() {
-        scheduler.every("outages", INTERVAL, this::look);
+        scheduler.every("outages", INTERVAL, this::poll);
     }
 
     /** Returns the current problems, sorted by kind. Never blocks. */
     public List<Ongoing> all() {
-        List<Seen> present = begun;
+        List<Seen> present = ongoing;
         long now = clock.getAsLong();
         return present.stream()
                 .map(seen -> new Ongoing(seen.outage(), Duration.ofNanos(now - seen.first())))
@@ -78,7 +78,7 @@ public final class OutageWatch implements AutoCloseable {
     }
 
     /** Polls all detectors now. If a detector throws an exception, its previous problems are kept. */
-    public synchronized void look() {
+    public synchronized void poll() {
         List<Seen> present = new ArrayList<>();
         sources.forEach((kind, source) -> {
             try {
@@ -88,8 +88,8 @@ public final class OutageWatch implements AutoCloseable {
             }
             source.seen().values().stream().filter(Seen::hasBegun).forEach(present::add);
         });
-        begun = List.copyOf(present);
-        listener.accept(begun.stream().map(Seen::outage).toList());
+        ongoing = List.copyOf(present);
+        listener.accept(ongoing.stream().map(Seen::outage).toList());
     }
 
     private void update(Map<String, Seen> seen, List<Outage> outages) {

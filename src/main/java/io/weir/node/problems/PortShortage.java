@@ -12,7 +12,7 @@ import java.util.OptionalLong;
 public final class PortShortage {
 
     /** How long the problem is reported after a refused SYN. Refusals are sporadic, as clients retry after seconds. */
-    private static final long LASTS_MS = 30_000;
+    private static final long REPORT_FOR_MS = 30_000;
 
     private final DataPathCounts counts;
     private OptionalLong refused = OptionalLong.empty();
@@ -35,14 +35,14 @@ public final class PortShortage {
             refusedAt = OptionalLong.of(now);
         }
         refused = OptionalLong.of(count);
-        return refusedAt.isEmpty() || now - refusedAt.getAsLong() > LASTS_MS
+        return refusedAt.isEmpty() || now - refusedAt.getAsLong() > REPORT_FOR_MS
                 ? Optional.empty()
-                : Optional.of("new connections are refused for lack of source ports" + fullest(snapshot)
+                : Optional.of("new connections are refused for lack of source ports" + busiestTarget(snapshot)
                         + ": add an address to :source-addresses; each gives a target " + counts.sourcePortsPerAddress()
                         + " ports");
     }
 
-    private String fullest(Snapshot snapshot) {
+    private String busiestTarget(Snapshot snapshot) {
         return counts.sourcePorts().entrySet().stream()
                 .filter(place -> snapshot.targets().containsKey(place.getKey().target()))
                 .filter(place -> place.getValue() > 0)

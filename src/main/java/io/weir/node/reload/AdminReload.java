@@ -56,7 +56,8 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
             throw new HttpError(
                     503,
                     "dataplane",
-                    "the kernel refused the change, and the previous configuration stays in effect: " + refused.getMessage(),
+                    "the kernel refused the change, and the previous configuration stays in effect: "
+                            + refused.getMessage(),
                     List.of(),
                     Map.of("Retry-After", "1"));
         } catch (IllegalStateException refused) {

@@ -55,7 +55,9 @@ public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> 
             throw new ConfigException(
                     file.toString(),
                     List.of(new ConfigError(
-                            "", 0, "is not a regular file, so weir cannot read it again for a reload: use a regular file")));
+                            "",
+                            0,
+                            "is not a regular file, so weir cannot read it again for a reload: use a regular file")));
         }
     }
 }

@@ -12,8 +12,8 @@ public final class ManagementServers implements AutoCloseable {
 
     private static final ControlPlane.Metrics NONE = ControlPlane.Metrics.DEFAULT;
 
-    private final Function<AdminApi, AdminServer> admins;
-    private final Function<ControlPlane.Metrics, MetricsServer> pages;
+    private final Function<AdminApi, AdminServer> startAdmin;
+    private final Function<ControlPlane.Metrics, MetricsServer> startMetrics;
     private Optional<AdminServer> admin = Optional.empty();
     private Optional<MetricsServer> metrics = Optional.empty();
     private ControlPlane.Metrics metricsSettings = NONE;
@@ -22,19 +22,19 @@ public final class ManagementServers implements AutoCloseable {
     record PreparedChange(Runnable commit, Runnable undo) {}
 
     /**
-     * @param admins starts an admin API server
-     * @param pages starts a metrics server
+     * @param startAdmin starts an admin API server
+     * @param startMetrics starts a metrics server
      */
     public ManagementServers(
-            Function<AdminApi, AdminServer> admins, Function<ControlPlane.Metrics, MetricsServer> pages) {
-        this.admins = admins;
-        this.pages = pages;
+            Function<AdminApi, AdminServer> startAdmin, Function<ControlPlane.Metrics, MetricsServer> startMetrics) {
+        this.startAdmin = startAdmin;
+        this.startMetrics = startMetrics;
     }
 
     /** @throws IllegalStateException if a port is in use or a file is unusable; both servers are then stopped */
     public void start(ControlPlane settings) {
         try {
-            admin = Optional.of(settings.adminApi()).filter(AdminApi::enabled).map(admins);
+            admin = Optional.of(settings.adminApi()).filter(AdminApi::enabled).map(startAdmin);
             metrics = listener(settings.metrics());
             metricsSettings = settings.metrics();
         } catch (RuntimeException failed) {
@@ -44,7 +44,7 @@ public final class ManagementServers implements AutoCloseable {
     }
 
     private Optional<MetricsServer> listener(ControlPlane.Metrics settings) {
-        return Optional.of(settings).filter(ControlPlane.Metrics::enabled).map(pages);
+        return Optional.of(settings).filter(ControlPlane.Metrics::enabled).map(startMetrics);
     }
 
     /**

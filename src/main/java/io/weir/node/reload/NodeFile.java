@@ -34,11 +34,11 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
     public static ConfigFile read(Path file) {
         try {
             return ConfigFile.read(file);
-        } catch (ConfigException wrong) {
+        } catch (ConfigException invalid) {
             return withoutLists(file)
                     .filter(read -> read.desired().settings().revisions()
                             && StoredRevisions.exist(read.desired().settings().pinPath()))
-                    .orElseThrow(() -> wrong);
+                    .orElseThrow(() -> invalid);
         }
     }
 
@@ -48,7 +48,7 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
             return Optional.of(file)
                     .filter(Files::isRegularFile)
                     .map(_ -> PrefixFiles.unread(() -> ConfigFile.read(file)));
-        } catch (ConfigException wrong) {
+        } catch (ConfigException invalid) {
             return Optional.empty();
         }
     }
@@ -68,8 +68,8 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
                             .noneMatch(list -> list.all().isEmpty())) {
                 return new NodeFile(read, List.of());
             }
-        } catch (ConfigException wrong) {
-            read = withoutLists(file).orElseThrow(() -> wrong);
+        } catch (ConfigException invalid) {
+            read = withoutLists(file).orElseThrow(() -> invalid);
         }
         Settings settings = read.desired().settings();
         Map<Path, Prefixes> kept = copies.apply(settings.pinPath()).read();
@@ -89,8 +89,8 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
                 return read;
             }
             why = file + " is empty";
-        } catch (IllegalArgumentException wrong) {
-            why = String.valueOf(wrong.getMessage());
+        } catch (IllegalArgumentException invalid) {
+            why = String.valueOf(invalid.getMessage());
         }
         lines.add(why + "; the previous list is used at startup, until a reload reads the file");
         return before;

@@ -30,7 +30,7 @@ public final class NodeRecord {
     private NodeRecord() {}
 
     /** Returns the path of this file, which is next to the node's {@link ReloadRecord}. */
-    static Path beside(Path reloadRecord) {
+    static Path pathFor(Path reloadRecord) {
         return reloadRecord.resolveSibling(reloadRecord.getFileName() + SUFFIX);
     }
 
@@ -53,7 +53,7 @@ public final class NodeRecord {
         } catch (IOException impossible) {
             throw new UncheckedIOException(impossible);
         }
-        lineFile(beside(ReloadRecord.of(node.pinPath())))
+        lineFile(pathFor(ReloadRecord.of(node.pinPath())))
                 .tryWrite(text.toString().lines().toList(), "commands cannot find this node by its file");
     }
 

@@ -174,14 +174,14 @@ public final class Reload {
     }
 
     private static void requireNoRestart(Wanted wanted, List<Change> changes) {
-        Map<String, String> wrong = new LinkedHashMap<>();
+        Map<String, String> errors = new LinkedHashMap<>();
         changes.stream()
                 .filter(Change::needsRestart)
-                .forEach(change -> wrong.put(
+                .forEach(change -> errors.put(
                         change.path(),
                         "cannot change while weir runs, from " + change.before().orElse("none") + " to "
                                 + change.after().orElse("none") + ": restart weir, or undo the change"));
-        refuse(wanted, wrong);
+        refuse(wanted, errors);
     }
 
     /** Requires new host names to resolve. A name that is already configured may be unresolved. */
@@ -190,18 +190,18 @@ public final class Reload {
         wanted.desired().proxies().stream().flatMap(Proxy::requiredHosts).forEach(newHosts::add);
         running.proxies().stream().flatMap(Proxy::requiredHosts).forEach(newHosts::remove);
         Set<String> unknown = unresolved.apply(newHosts);
-        Map<String, String> wrong = new LinkedHashMap<>();
+        Map<String, String> errors = new LinkedHashMap<>();
         wanted.file().hosts().forEach((path, host) -> {
             if (unknown.contains(host)) {
-                wrong.put(path, "no address is known for " + host + ": correct the name, or add it to DNS");
+                errors.put(path, "no address is known for " + host + ": correct the name, or add it to DNS");
             }
         });
-        refuse(wanted, wrong);
+        refuse(wanted, errors);
     }
 
-    private static void refuse(Wanted wanted, Map<String, String> wrong) {
-        if (!wrong.isEmpty()) {
-            throw wanted.file().wrong(wrong);
+    private static void refuse(Wanted wanted, Map<String, String> errors) {
+        if (!errors.isEmpty()) {
+            throw wanted.file().wrong(errors);
         }
     }
 

@@ -102,7 +102,7 @@ public final class ReloadRecord {
 
     /** Removes the record and its related files. Call this when the node stops. */
     public void remove() {
-        Stream.of(file, configuration(file), ownFile(file), NodeRecord.beside(file))
+        Stream.of(file, configuration(file), ownFile(file), NodeRecord.pathFor(file))
                 .forEach(path -> RuntimeFile.RELOAD.at(path).remove());
     }
 

@@ -48,7 +48,8 @@ public final class UnsavedChanges {
 
     public Optional<String> warning() {
         return toFile().filter(all -> !all.isEmpty())
-                .map(all -> "the node's file lacks " + Plural.of(all.size(), "change")
-                        + " made through an API, which a reload or a restart would undo: 'weir cluster diff' shows the differences");
+                .map(
+                        all -> "the node's file lacks " + Plural.of(all.size(), "change")
+                                + " made through an API, which a reload or a restart would undo: 'weir cluster diff' shows the differences");
     }
 }

@@ -59,7 +59,7 @@ final class InheritedWeights {
             long now) {
         Map<ProxyTarget, CompletableFuture<CheckResult>> results = new TreeMap<>();
         try (HealthChecks checks = new HealthChecks()) {
-            takenOut(image, desired, addresses, state, now)
+            targetsWithoutSlots(image, desired, addresses, state, now)
                     .forEach((target, probe) -> results.put(
                             target,
                             checked.contains(target.proxy())
@@ -104,7 +104,7 @@ final class InheritedWeights {
      * Marks each target that has Maglev slots as healthy. Returns the targets without slots, unless the stored state
      * already explains why they have none.
      */
-    private static Map<ProxyTarget, Probe> takenOut(
+    private static Map<ProxyTarget, Probe> targetsWithoutSlots(
             Image image, Desired desired, Function<String, List<IpAddress>> addresses, StoredState state, long now) {
         Observed names = Observed.NOTHING.withNames(desired.proxies().stream()
                 .flatMap(Proxy::hosts)

@@ -111,21 +111,21 @@ final class StateFile {
         return state;
     }
 
-    private Path aside() {
+    private Path unreadPath() {
         return path.resolveSibling(path.getFileName() + ".unread");
     }
 
-    private String repeat() {
-        return ": repeat the drains and overrides that " + aside() + " lists, then remove that file";
+    private String recoveryAdvice() {
+        return ": repeat the drains and overrides that " + unreadPath() + " lists, then remove that file";
     }
 
     /** Renames an unreadable file so that it is not overwritten, and returns advice for the operator. */
     private String setAside() {
         try {
             OwnFiles.require(path.resolveSibling("."));
-            Files.move(path, aside(), StandardCopyOption.REPLACE_EXISTING);
-            return repeat();
-        } catch (IOException stays) {
+            Files.move(path, unreadPath(), StandardCopyOption.REPLACE_EXISTING);
+            return recoveryAdvice();
+        } catch (IOException failed) {
             return ": repeat the drains and overrides that it lists, and let weir's user write to its directory";
         }
     }
@@ -161,8 +161,8 @@ final class StateFile {
      * the unreadable file, which was renamed to end in {@code .unread}.
      */
     Optional<String> trouble() {
-        return failure.or(() -> Files.exists(aside(), LinkOption.NOFOLLOW_LINKS)
-                ? loss.or(() -> Optional.of("an earlier start could not read " + path + repeat()))
+        return failure.or(() -> Files.exists(unreadPath(), LinkOption.NOFOLLOW_LINKS)
+                ? loss.or(() -> Optional.of("an earlier start could not read " + path + recoveryAdvice()))
                 : Optional.empty());
     }
 

@@ -49,7 +49,7 @@ public final class StateStore implements AutoCloseable {
     private final boolean isAdopted;
     private final StateFile decisions;
     private final StateFile observations;
-    private final boolean wasKept;
+    private final boolean hadHealthFile;
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Set<ProxyTarget> inheritedDrains = new HashSet<>();
     private volatile boolean isStarted;
@@ -81,7 +81,7 @@ public final class StateStore implements AutoCloseable {
         this.isAdopted = origin.isAdopted();
         this.decisions = new StateFile(decisions, origin, format);
         this.observations = new StateFile(observations, origin, format);
-        this.wasKept = this.observations.exists();
+        this.hadHealthFile = this.observations.exists();
     }
 
     /** Identifies this load balancer. If the boot id is unreadable, only the configuration file's path is compared. */
@@ -95,7 +95,7 @@ public final class StateStore implements AutoCloseable {
 
     /** Whether the pinned data path comes from a version without state files, so that only its maps show the state. */
     public boolean isInherited() {
-        return isAdopted && !wasKept;
+        return isAdopted && !hadHealthFile;
     }
 
     /**
@@ -126,7 +126,7 @@ public final class StateStore implements AutoCloseable {
         inheritedDrains.addAll(state.inherited());
         engine.tell(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
-        if (!wasKept) {
+        if (!hadHealthFile) {
             // Create the file now. If it were missing after a crash, the next process would conclude that the data path
             // comes from a version without state files.
             observations.write(state);
@@ -136,19 +136,19 @@ public final class StateStore implements AutoCloseable {
     /** Starts storing each change. Call this after the first configuration has been applied. */
     public void start() {
         isStarted = true;
-        Thread.ofPlatform().name("weir-state").daemon().start(this::follow);
+        Thread.ofPlatform().name("weir-state").daemon().start(this::storeChanges);
     }
 
-    private void follow() {
+    private void storeChanges() {
         try {
-            long rest;
+            long pauseNanos;
             Snapshot seen = engine.snapshot();
             do {
                 long began = System.nanoTime();
                 store();
-                rest = Math.min(PAUSE_FACTOR * (System.nanoTime() - began), MAX_WAIT.toNanos());
+                pauseNanos = Math.min(PAUSE_FACTOR * (System.nanoTime() - began), MAX_WAIT.toNanos());
                 seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
-            } while (!closed.await(rest, TimeUnit.NANOSECONDS) && !engine.isClosed());
+            } while (!closed.await(pauseNanos, TimeUnit.NANOSECONDS) && !engine.isClosed());
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
@@ -198,7 +198,7 @@ public final class StateStore implements AutoCloseable {
     @Override
     public void close() {
         closed.countDown();
-        if (!isStarted && !wasKept) {
+        if (!isStarted && !hadHealthFile) {
             observations.file().remove();
         }
         runWithTimeout(this::storeLast);

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 /** The VIPs, gratuitous ARP settings and notify FIFOs in a keepalived.conf(5) and the files that it includes. */
 public final class KeepalivedFile {
 
-    private static final Path USUAL = Path.of("/etc/keepalived/keepalived.conf");
+    private static final Path DEFAULT_PATH = Path.of("/etc/keepalived/keepalived.conf");
     private static final Pattern READINESS = Pattern.compile("weir[- ]ready|/ready\\b");
 
     private final Path path;
@@ -57,7 +57,7 @@ public final class KeepalivedFile {
     public static Path namedBy(List<String> arguments) {
         Matcher option =
                 Pattern.compile("(?m)^(?:--use-file[=\n]|-[nlDdPRG]*f\n?)(.+)").matcher(String.join("\n", arguments));
-        return option.find() ? Path.of(option.group(1)) : USUAL;
+        return option.find() ? Path.of(option.group(1)) : DEFAULT_PATH;
     }
 
     public Path path() {

@@ -27,7 +27,7 @@ class HostRequirementsTest {
                 {:proxies [{:name "web" :listen {:interfaces ["lo" "weir-none0"] :port 80} :default-target {:ip "10.0.0.1" :port 80}}]
                  :settings {:metrics {:enabled true :bind "203.0.113.7"} :admin-api {:enabled true}
                             :cluster {:enabled true :insecure true :bind-address "203.0.113.8"}}}""";
-        assertThat(HostRequirements.stoppers(ConfigFile.parse(file, "weir.edn")))
+        assertThat(HostRequirements.startupErrors(ConfigFile.parse(file, "weir.edn")))
                 .filteredOn(line -> line.contains("interface") || line.contains(":bind"))
                 .containsExactly(
                         ":bind of :metrics is 203.0.113.7, which is not an address of this host: use one that 'ip address' lists",

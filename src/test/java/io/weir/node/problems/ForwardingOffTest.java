@@ -36,6 +36,6 @@ class ForwardingOffTest {
         String text = "IP forwarding is off: sysctl -w net/" + off + "/forwarding=1";
         assertThat(outages).map(Outage::text).isEqualTo(named ? List.of(text) : List.of());
         assertThat(outages.stream().anyMatch(Outage::unready)).isEqualTo(unready);
-        assertThat(watch.standstill().isPresent()).isEqualTo(givesUp);
+        assertThat(watch.totalFailure().isPresent()).isEqualTo(givesUp);
     }
 }

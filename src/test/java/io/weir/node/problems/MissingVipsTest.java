@@ -26,7 +26,7 @@ class MissingVipsTest {
     private static final VipRole MASTER = new VipRole.Master(1);
     private static final VipRole BACKUP = new VipRole.Backup(2);
 
-    private boolean speaksVrrp;
+    private boolean hasVrrpSocket;
     private Set<IpAddress> unanswered = Set.of();
     private MissingVips vips;
 
@@ -40,7 +40,7 @@ class MissingVipsTest {
 
     private void start(boolean isResumed) {
         vips = new MissingVips(
-                () -> speaksVrrp,
+                () -> hasVrrpSocket,
                 (_, _) -> unanswered,
                 new VipOwnerRecord(RuntimeFile.HELD_VIPS.at(directory.resolve("held")), isResumed));
     }
@@ -111,14 +111,14 @@ class MissingVipsTest {
 
     @Test
     void a_killed_keepalived_is_reported_and_its_stale_role_is_ignored() {
-        speaksVrrp = true;
+        hasVrrpSocket = true;
         poll(PAIRED, Map.of("clients", MASTER), host(VIP));
-        assertThat(vips.silentEnd()).isEmpty();
-        speaksVrrp = false;
+        assertThat(vips.staleRoles()).isEmpty();
+        hasVrrpSocket = false;
         assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).isEmpty();
-        assertThat(vips.silentEnd()).get().asString().endsWith("systemctl restart keepalived");
+        assertThat(vips.staleRoles()).get().asString().endsWith("systemctl restart keepalived");
         poll(PAIRED, Map.of("clients", new VipRole.Stopped(4)), host());
-        assertThat(vips.silentEnd()).isEmpty();
+        assertThat(vips.staleRoles()).isEmpty();
     }
 
     @Test
@@ -134,9 +134,9 @@ class MissingVipsTest {
         assertThat(poll(PAIRED, Map.of(), host())).isEmpty();
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .isEmpty();
-        speaksVrrp = true;
+        hasVrrpSocket = true;
         poll(SINGLE, Map.of(), host(VIP));
-        speaksVrrp = false;
+        hasVrrpSocket = false;
         assertThat(poll(SINGLE, Map.of(), host())).isEmpty();
     }
 }

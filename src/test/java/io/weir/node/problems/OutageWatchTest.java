@@ -26,7 +26,7 @@ class OutageWatchTest {
 
     private List<Ongoing> at(int second) {
         now = Duration.ofSeconds(second).toNanos();
-        watch.look();
+        watch.poll();
         return watch.all();
     }
 
