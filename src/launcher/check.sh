@@ -9,24 +9,24 @@ PROGRESS_SECONDS=30
 MAVEN_NOISE='^$|^\[INFO\]|^\[ERROR\][[:space:]]*($|at (org\.apache|org\.codehaus|java\.base)|(-> )?\[Help|To see the|Re-run Maven|For more info)'
 
 run_tests() {
-    local arguments=() names=() excluded=slow quick=0
+    local arguments=() names=() servers=() excluded=slow quick=0
     while (($#)); do
         case $1 in
-            --slow) excluded='' quick=0 ;;
-            --quick) excluded=slow,kernel,lab,browser quick=1 ;;
+            --slow) excluded='' quick=0 servers=("${SLOW_TEST_PACKAGES[@]}") ;;
+            --package) excluded='' quick=0 names+=(PackageTest) ;;
+            --quick) excluded=slow,kernel,lab,browser quick=1 servers=() ;;
             --seed)
                 [[ ${2:-} =~ ^-?[0-9]+$ ]] || die "test: --seed takes a number, which a random test prints when it fails"
                 arguments+=("-Dseed=$2")
                 shift ;;
-            -*) die "test: unknown option '$1': it takes --quick, --slow, --seed N and names of test classes" ;;
+            -*) die "test: unknown option '$1': it takes --quick, --slow, --package, --seed N and names of test classes" ;;
             *) names+=("$1") ;;
         esac
         shift
     done
     ((quick == 0)) || arguments+=(-Dweir.quick=true -Dweir.tier=1)
     require_tests "${names[@]}"
-    need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
-    [[ -n $excluded ]] || need_packages "${SLOW_TEST_PACKAGES[@]}"
+    need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" "${servers[@]}"
     find_java
     build_program
     mount_bpffs
