@@ -46,6 +46,7 @@
         <directory>src/main/resources</directory>
         <excludes><exclude>io/weir/version</exclude></excludes>
       </resource>
+      <resource><directory>target/generated/resources</directory></resource>
       <!-- `weir setup` uses the example as the template for keepalived.conf. -->
       <resource>
         <directory>cluster-config</directory>
@@ -65,12 +66,20 @@
         <artifactId>maven-resources-plugin</artifactId>
         <version>3.5.0</version>
       </plugin>
-      <!-- Compiles the data path, unless weir has done so. -->
+      <!-- Generates the sources for the packet reasons, and compiles the data path unless weir has done so. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.1.0</version>
         <executions>
+          <execution>
+            <id>reasons</id>
+            <phase>generate-sources</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target><exec executable="bash" failonerror="true"><arg value="${project.basedir}/src/launcher/reasons.sh"/></exec></target>
+            </configuration>
+          </execution>
           <execution>
             <id>data-path</id>
             <phase>generate-resources</phase>
@@ -107,12 +116,20 @@
           </execution>
         </executions>
       </plugin>
-      <!-- The benchmarks are compiled with the tests, whose libraries they use. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
         <version>3.6.1</version>
         <executions>
+          <execution>
+            <id>generated-sources</id>
+            <phase>generate-sources</phase>
+            <goals><goal>add-source</goal></goals>
+            <configuration>
+              <sources><source>target/generated/java</source></sources>
+            </configuration>
+          </execution>
+          <!-- The benchmarks are compiled with the tests, whose libraries they use. -->
           <execution>
             <id>bench-sources</id>
             <phase>generate-test-sources</phase>

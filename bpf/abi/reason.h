@@ -8,83 +8,161 @@
 /* clang-format off */
 
 /*
- * Why a packet was not forwarded normally. The map "verdicts" has a counter for each reason. A reason has one verdict:
+ * Why a packet was not forwarded normally. The map "verdicts" has a counter for each reason.
  *
- * - passed: the kernel gets the packet unchanged.
- * - passed rewritten: the kernel gets it translated, and does what a router does (ARP, ICMP, options, fragmentation).
- * - forwarded: it is sent as usual, and the reason is only counted.
- * - dropped: it is discarded, and for some reasons answered with an RST or an ICMP error.
- * - taken: delayed binding has consumed it, see sni/bind.h.
+ * This table is the only definition of the reasons. enum reason and is_drop() expand it, and src/launcher/reasons.sh
+ * generates the Java enum and the dashboard's table from it. Each row is one line:
  *
- * This enum is the only definition of the reasons. To add one, append a line in the same format and run ReasonsTest, which prints
- * what the Java enum, is_drop(), the manual and the dashboard need. AbiCheckTest prints the new ABI hash. Never renumber a reason.
+ *     X(name, number, verdict, the dashboard's severity while the counter is rising, the explanation for operators)
+ *
+ * The severity is HARMLESS, WARN or BAD. The verdict is one of these:
+ *
+ * - PASSED: the kernel gets the packet unchanged.
+ * - PASSED_REWRITTEN: the kernel gets it translated, and does what a router does (ARP, ICMP, options, fragmentation).
+ * - FORWARDED: it is sent as usual, and the reason is only counted.
+ * - DROPPED: it is discarded, and for some reasons answered with an RST or an ICMP error.
+ * - DROPPED_ELSEWHERE: reported as DROPPED, but only counted. refuse() never gets this reason, and is_drop() is false.
+ * - TAKEN: delayed binding has consumed it, see sni/bind.h.
+ *
+ * To add a reason, append a row here and another in docs/reasons.md. AbiCheckTest prints the new ABI hash. Never
+ * renumber a reason.
  */
+#define REASONS(X) \
+	/* The normal case, which is not counted here. */ \
+	X(NONE, 0, FORWARDED, HARMLESS, "Forwarded normally.") \
+	/* Neither IPv4 nor IPv6. */ \
+	X(NOT_IP, 1, PASSED, HARMLESS, "Protocols other than IP. Passed on unchanged.") \
+	/* The packet matches no listener and no flow. */ \
+	X(NOT_SERVICE, 2, PASSED, HARMLESS, "Not addressed to a listener. If this is your service, check its address, port and protocols.") \
+	/* Neither TCP, UDP nor an ICMP error. */ \
+	X(PROTOCOL, 3, PASSED, HARMLESS, "Not TCP, UDP or ICMP. Passed on unchanged.") \
+	/* A header is truncated or has a wrong length. */ \
+	X(TRUNCATED, 4, PASSED, HARMLESS, "Malformed packets. Passed on unchanged.") \
+	/* An IPv6 extension header that prevents translation, or too many extension headers. */ \
+	X(EXTENSION_HEADER, 5, PASSED, HARMLESS, "IPv6 extension headers hide the ports. Passed on unchanged.") \
+	/* A non-initial fragment whose first fragment was not seen. */ \
+	X(FRAGMENT_UNKNOWN, 6, PASSED, HARMLESS, "Fragments whose first fragment was not seen. If there are many, first fragments take another path.") \
+	/* An ICMP error that matches none of our flows. */ \
+	X(ICMP_UNMATCHED, 7, PASSED, HARMLESS, "ICMP errors that match no connection. Passed on unchanged.") \
+	/* Broadcast or multicast, which a listener without an address ignores. */ \
+	X(NOT_UNICAST, 8, PASSED, HARMLESS, "Broadcasts and multicasts. Passed on unchanged.") \
+	/* The packet is addressed to a listener, but neither opens a connection nor belongs to one. */ \
+	X(NO_FLOW, 9, PASSED, HARMLESS, "Packets that belong to no connection. Passed on unchanged.") \
+	/* The destination is an address of this host. */ \
+	X(LOCAL_TARGET, 10, PASSED_REWRITTEN, HARMLESS, "The target is this host, so the kernel delivers the packets, which is slower.") \
+	/* The kernel must resolve the next hop's MAC. */ \
+	X(NO_NEIGHBOUR, 11, PASSED_REWRITTEN, HARMLESS, "The kernel is resolving the target’s MAC address. If this persists, the target does not answer ARP or neighbor discovery.") \
+	/* There is no route, or only a reject route; the kernel sends the ICMP error. */ \
+	X(NO_ROUTE, 12, PASSED_REWRITTEN, BAD, "This host has no route to a target, or only a reject route.") \
+	/* Forwarding is off on the interface. */ \
+	X(FORWARDING_OFF, 13, PASSED_REWRITTEN, BAD, "Forwarding is disabled on the interface: enable it with sysctl.") \
+	/* The route has an encapsulation, which only the kernel can add. */ \
+	X(NOT_REDIRECTABLE, 14, PASSED_REWRITTEN, HARMLESS, "The route to the target uses a tunnel, so the kernel forwards the packets, which is slower.") \
+	/* The packet exceeds the path MTU; the kernel fragments it or sends an ICMP error. */ \
+	X(MTU_EXCEEDED, 15, PASSED_REWRITTEN, HARMLESS, "Larger than the MTU towards the target; the kernel replies or fragments. Harmless in small numbers.") \
+	/* The TTL of a client's packet has run out; the kernel sends an ICMP error. */ \
+	X(TTL_EXCEEDED, 16, PASSED_REWRITTEN, HARMLESS, "A traceroute, or a routing loop.") \
+	/* A reply with DF exceeds the path's MTU; the kernel sends the target an ICMP error. */ \
+	X(REPLY_MTU_EXCEEDED, 17, PASSED, HARMLESS, "Larger than the MTU towards the client; the kernel replies. Harmless in small numbers.") \
+	/* A reply's TTL has run out; the kernel sends the target an ICMP error. */ \
+	X(REPLY_TTL_EXCEEDED, 18, PASSED, HARMLESS, "A traceroute, or a routing loop behind the targets.") \
+	/* The packet has IPv4 options or a hop-by-hop header, which the kernel must process. */ \
+	X(IP_OPTIONS, 19, PASSED_REWRITTEN, HARMLESS, "Packets with IP options. The kernel forwards them, which is slower.") \
+	/* The packet has two VLAN tags, and only the kernel can find their VLAN device. */ \
+	X(VLAN, 20, PASSED_REWRITTEN, HARMLESS, "VLAN-tagged packets. The kernel forwards them, which is slower.") \
+	/* A link-local target; TC selects the interface, and the kernel resolves the neighbour. */ \
+	X(LINK_LOCAL, 21, PASSED_REWRITTEN, HARMLESS, "Packets to a link-local target. The kernel forwards them, which is slower.") \
+	/* A connection that began elsewhere was adopted mid-stream, with a target selected by hash. */ \
+	X(PICKED_UP, 22, FORWARDED, HARMLESS, "Connections that began elsewhere were adopted: normal after a failover or a longer stop.") \
+	/* The table is full, so the packet's flow could not be confirmed. */ \
+	X(TABLE_FULL, 23, FORWARDED, WARN, "The flow table is full, so the records of new connections can be evicted: raise :max-connections, or shorten the timeouts. UDP may use half of the table.") \
+	/* The packet's new flow evicted a half-open flow that had not timed out. */ \
+	X(HALF_OPEN_EVICTED, 24, FORWARDED, WARN, "A SYN flood, or more concurrent handshakes than the flow table can hold.") \
+	/* A reply failed the reverse path check, so it does not change its flow. */ \
+	X(REPLY_UNPROVEN, 25, FORWARDED, WARN, "Replies arrive on another interface than the route to the target uses: make the routing symmetric.") \
+	/* All targets of the group have weight zero, or the flow's target was removed. */ \
+	X(NO_TARGET, 26, DROPPED, BAD, "All weights of the group are zero, or the target was removed: see the reasons in the table of targets.") \
+	/* The group has targets, but none in the client's address family. */ \
+	X(NO_TARGET_OF_FAMILY, 27, DROPPED, BAD, "The group has no target of the clients’ address family (IPv4 or IPv6): add one.") \
+	/* Replies would be ambiguous, because this client port already reaches each candidate target through another VIP. */ \
+	X(REPLY_TAKEN, 28, DROPPED, BAD, "A client uses one port for two listeners, and no other target is free. It is served once the first connection ends.") \
+	/* The target is link-local, and either its interface is gone or the packet would need the kernel's stack. */ \
+	X(LINK_UNREACHABLE, 29, DROPPED, BAD, "A link-local target’s interface is gone, or does not accept these packets.") \
+	/* The kernel refused a write, and the packet may be half translated. */ \
+	X(REWRITE_FAILED, 30, DROPPED, BAD, "The kernel refused to modify a packet: report this as a bug.") \
+	/* The client opens connections faster than :per-source allows. */ \
+	X(SOURCE_LIMITED, 31, DROPPED, WARN, "A client exceeds the per-source limit of :rate-limits.") \
+	/* The rate of new connections to the target exceeds :per-backend. */ \
+	X(TARGET_LIMITED, 32, DROPPED, WARN, "New connections to a target exceed :rate-limits.") \
+	/* The client is itself the only target, or has a loopback address. */ \
+	X(OWN_CLIENT, 33, DROPPED, WARN, "No target can answer these clients: they are the only target themselves, or use a loopback address.") \
+	/* An operator or :on-unhealthy has ended the packet's connection; both ends get an RST. */ \
+	X(ENDED, 34, DROPPED, HARMLESS, "Segments of connections that were deleted or reset on purpose. Both ends get an RST.") \
+	/* The packet came from the network with a loopback address, or with so many VLAN tags that its addresses cannot be checked. */ \
+	X(LOOPBACK, 35, DROPPED, WARN, "Packets from the network with a loopback address: they are forged.") \
+	/* A client bypassed the VIP and addressed a protected target directly. */ \
+	X(PROTECTED, 36, DROPPED, WARN, "Hosts tried to reach targets directly, bypassing the listeners.") \
+	/* No memory for a fragment or statistics entry. */ \
+	X(NO_MEMORY, 37, FORWARDED, WARN, "The kernel has no memory for fragments or statistics; connections continue without them.") \
+	/* The kernel must resolve the MAC of a reply's next hop. */ \
+	X(REPLY_NO_NEIGHBOUR, 38, PASSED_REWRITTEN, HARMLESS, "The kernel is resolving the MAC address of the next hop towards the client.") \
+	/* Unused, because the flow table is preallocated and cannot run out of memory. */ \
+	X(FLOW_NO_MEMORY, 39, FORWARDED, HARMLESS, "Always 0, because the flow table is preallocated.") \
+	/* This packet made the node take over a flow from a peer. */ \
+	X(PROMOTED, 40, FORWARDED, HARMLESS, "Connections taken over from a peer: normal after a failover.") \
+	/* The frame is for another host's MAC. */ \
+	X(OTHER_STATION, 41, PASSED, HARMLESS, "Frames for another host’s MAC address, seen through promiscuous mode or flooding. Passed on unchanged.") \
+	/* A reply that only the stack can send; it is translated at egress. */ \
+	X(REPLY_BY_STACK, 42, PASSED, HARMLESS, "Replies with IP options, VLAN tags or no direct path. The kernel forwards them, which is slower.") \
+	/* XDP redirected the packet to a NIC that refused it, see weir_lost.bpf.c. */ \
+	X(REDIRECT_LOST, 43, DROPPED_ELSEWHERE, WARN, "A NIC did not accept frames: its queue is full, or it refuses them. Check its ring sizes.") \
+	/* There is no usable target (NO_TARGET, NO_TARGET_OF_FAMILY or OWN_CLIENT), and the client got an RST or ICMP error. */ \
+	X(REJECTED, 44, DROPPED_ELSEWHERE, BAD, "No target is available, so the clients were refused: see the reasons in the table of targets.") \
+	/* A fragment arrived before its datagram's first fragment, and was queued until that arrived. */ \
+	X(FRAGMENT_EARLY, 45, FORWARDED, HARMLESS, "Fragments that arrived before their first fragment and were held: the network reorders packets.") \
+	/* The flow table's buckets for this client address and port are full, and none of their flows can be evicted. */ \
+	X(NO_ROOM, 46, DROPPED, BAD, "Refused, because the flow table had no record to evict: raise :max-connections.") \
+	/* SNI routing cannot process the segment now; the sender will retransmit it. */ \
+	X(HELLO_DROPPED, 47, DROPPED, HARMLESS, "Early or damaged packets of connections that were waiting for their target. The client retransmits them.") \
+	/* The packet has no flow, and its listener cannot adopt connections mid-stream; the client gets an RST. */ \
+	X(CONNECTION_UNKNOWN, 48, DROPPED, WARN, "Packets of unknown connections to a proxy with SNI routes. The clients were reset.") \
+	/* The ClientHello was read, but no target answered in time; the client gets an RST. */ \
+	X(TARGET_SILENT, 49, DROPPED, BAD, "Hellos were read, but no target answered in time: see the health of the routes’ targets.") \
+	/* This host answered a SYN itself, because the listener has SNI routes. */ \
+	X(SYN_ANSWERED, 50, TAKEN, HARMLESS, "New connections to a proxy with SNI routes. Far more of these than hellos indicate a SYN flood.") \
+	/* SNI routing consumed a packet, other than a SYN, of a connection that waits for its target. */ \
+	X(HELLO_TAKEN, 51, TAKEN, HARMLESS, "Packets of connections that are waiting for their target. A few per connection are normal.") \
+	/* The ClientHello could not be read, and the listener has :when-no-name :reject; the client gets an RST. */ \
+	X(HELLO_REJECTED, 52, DROPPED_ELSEWHERE, HARMLESS, "Clients sent no readable hello in time, and were reset because of :when-no-name :reject.") \
+	/* None of the source ports that were tried was available. */ \
+	X(NO_SOURCE_PORT, 53, DROPPED, BAD, "All source ports to a target are in use: add an address to :source-addresses.") \
+	/* A full NAT or DSR packet has no route, or has a route that only the kernel's stack can use. */ \
+	X(UNROUTABLE, 54, DROPPED, BAD, "In full NAT or direct server return, the data path has no usable route to the target or client.") \
+	/* A full NAT or DSR packet exceeds the path MTU, and the sender gets an ICMP error; also counts ICMP errors that report an MTU below SHARED_MTU_MIN. */ \
+	X(TOO_BIG, 55, DROPPED, HARMLESS, "Packets in full NAT or direct server return that exceed the path MTU. The senders got an ICMP error.") \
+	/* The TTL of a full NAT or DSR packet has run out; the sender gets an ICMP error. */ \
+	X(TTL_EXPIRED, 56, DROPPED, HARMLESS, "Packets in full NAT or direct server return whose TTL expired here. The senders got an ICMP error.") \
+	/* The packet could reach the target before the PROXY header, or instead of that header. */ \
+	X(HEADER_PENDING, 57, DROPPED, HARMLESS, "Packets that would have reached the target before the PROXY header, or opened a connection without it. They are retransmitted.") \
+	/* The packet's flow may appear shortly, because another CPU is inserting it or an upgrade is copying it. */ \
+	X(FLOW_PENDING, 58, DROPPED, HARMLESS, "Packets whose connection was just being stored or moved. They are retransmitted.") \
+	/* During a flood, a SYN was answered with a challenge to verify its source address; also counts the client's RST in response. */ \
+	X(SYN_CHALLENGED, 59, DROPPED, WARN, "During a SYN flood, clients must prove their address before they get a source port. Real clients do so at once.") \
+	/* The client sent the packet before the SYN-ACK, so it could reach an older connection on the same source port. */ \
+	X(BEFORE_HANDSHAKE, 60, DROPPED, HARMLESS, "Client packets before the end of the handshake, which could reach an earlier connection with the same source port.") \
+	/* An :allow or :deny list refuses the client. */ \
+	X(DENIED, 61, DROPPED, HARMLESS, "New connections blocked by :allow or :deny.") \
+	/* Every eligible target has reached its :max-connections. */ \
+	X(TARGET_FULL, 62, DROPPED, WARN, "New connections found no target below its :max-connections: raise it, or add a target.") \
+	/* A target has refused a SYN, which can be retried on another target. */ \
+	X(SYN_REFUSED, 63, DROPPED, WARN, "Targets refused new connections, which then went to others: see which target is down.") \
+	/* A SYN goes to another target, because the previous one refused it or did not answer. */ \
+	X(RETRIED, 64, FORWARDED, WARN, "New connections were retried on another target after a refusal or timeout, as :retries allows.")
+
 enum reason {
-	REASON_NONE = 0,		/* forwarded: the normal case, which is not counted here */
-	REASON_NOT_IP = 1,		/* passed: neither IPv4 nor IPv6 */
-	REASON_NOT_SERVICE = 2,		/* passed: the packet matches no listener and no flow */
-	REASON_PROTOCOL = 3,		/* passed: neither TCP, UDP nor an ICMP error */
-	REASON_TRUNCATED = 4,		/* passed: a header is truncated or has a wrong length */
-	REASON_EXTENSION_HEADER = 5,	/* passed: an IPv6 extension header that prevents translation, or too many extension headers */
-	REASON_FRAGMENT_UNKNOWN = 6,	/* passed: a non-initial fragment whose first fragment was not seen */
-	REASON_ICMP_UNMATCHED = 7,	/* passed: an ICMP error that matches none of our flows */
-	REASON_NOT_UNICAST = 8,	/* passed: broadcast or multicast, which a listener without an address ignores */
-	REASON_NO_FLOW = 9,		/* passed: the packet is addressed to a listener, but neither opens a connection nor belongs to one */
-	REASON_LOCAL_TARGET = 10,	/* passed rewritten: the destination is an address of this host */
-	REASON_NO_NEIGHBOUR = 11,	/* passed rewritten: the kernel must resolve the next hop's MAC */
-	REASON_NO_ROUTE = 12,		/* passed rewritten: there is no route, or only a reject route; the kernel sends the ICMP error */
-	REASON_FORWARDING_OFF = 13,	/* passed rewritten: forwarding is off on the interface */
-	REASON_NOT_REDIRECTABLE = 14,	/* passed rewritten: the route has an encapsulation, which only the kernel can add */
-	REASON_MTU_EXCEEDED = 15,	/* passed rewritten: the packet exceeds the path MTU; the kernel fragments it or sends an ICMP error */
-	REASON_TTL_EXCEEDED = 16,	/* passed rewritten: the TTL of a client's packet has run out; the kernel sends an ICMP error */
-	REASON_REPLY_MTU_EXCEEDED = 17,	/* passed: a reply with DF exceeds the path's MTU; the kernel sends the target an ICMP error */
-	REASON_REPLY_TTL_EXCEEDED = 18,	/* passed: a reply's TTL has run out; the kernel sends the target an ICMP error */
-	REASON_IP_OPTIONS = 19,		/* passed rewritten: the packet has IPv4 options or a hop-by-hop header, which the kernel must process */
-	REASON_VLAN = 20,		/* passed rewritten: the packet has two VLAN tags, and only the kernel can find their VLAN device */
-	REASON_LINK_LOCAL = 21,		/* passed rewritten: a link-local target; TC selects the interface, and the kernel resolves the neighbour */
-	REASON_PICKED_UP = 22,		/* forwarded: a connection that began elsewhere was adopted mid-stream, with a target selected by hash */
-	REASON_TABLE_FULL = 23,		/* forwarded: the table is full, so the packet's flow could not be confirmed */
-	REASON_HALF_OPEN_EVICTED = 24,	/* forwarded: the packet's new flow evicted a half-open flow that had not timed out */
-	REASON_REPLY_UNPROVEN = 25,	/* forwarded: a reply failed the reverse path check, so it does not change its flow */
-	REASON_NO_TARGET = 26,		/* dropped: all targets of the group have weight zero, or the flow's target was removed */
-	REASON_NO_TARGET_OF_FAMILY = 27, /* dropped: the group has targets, but none in the client's address family */
-	REASON_REPLY_TAKEN = 28,	/* dropped: replies would be ambiguous, because this client port already reaches each candidate target through another VIP */
-	REASON_LINK_UNREACHABLE = 29,	/* dropped: the target is link-local, and either its interface is gone or the packet would need the kernel's stack */
-	REASON_REWRITE_FAILED = 30,	/* dropped: the kernel refused a write, and the packet may be half translated */
-	REASON_SOURCE_LIMITED = 31,	/* dropped: the client opens connections faster than :per-source allows */
-	REASON_TARGET_LIMITED = 32,	/* dropped: the rate of new connections to the target exceeds :per-backend */
-	REASON_OWN_CLIENT = 33,		/* dropped: the client is itself the only target, or has a loopback address */
-	REASON_ENDED = 34,		/* dropped: an operator or :on-unhealthy has ended the packet's connection; both ends get an RST */
-	REASON_LOOPBACK = 35,		/* dropped: the packet came from the network with a loopback address, or with so many VLAN tags that its addresses cannot be checked */
-	REASON_PROTECTED = 36,		/* dropped: a client bypassed the VIP and addressed a protected target directly */
-	REASON_NO_MEMORY = 37,		/* forwarded: no memory for a fragment or statistics entry */
-	REASON_REPLY_NO_NEIGHBOUR = 38,	/* passed rewritten: the kernel must resolve the MAC of a reply's next hop */
-	REASON_FLOW_NO_MEMORY = 39,	/* forwarded: unused, because the flow table is preallocated and cannot run out of memory */
-	REASON_PROMOTED = 40,		/* forwarded: this packet made the node take over a flow from a peer */
-	REASON_OTHER_STATION = 41,	/* passed: the frame is for another host's MAC */
-	REASON_REPLY_BY_STACK = 42,	/* passed: a reply that only the stack can send; it is translated at egress */
-	REASON_REDIRECT_LOST = 43,	/* dropped: XDP redirected the packet to a NIC that refused it, see weir_lost.bpf.c */
-	REASON_REJECTED = 44,		/* dropped: there is no usable target (NO_TARGET, NO_TARGET_OF_FAMILY or OWN_CLIENT), and the client got an RST or ICMP error */
-	REASON_FRAGMENT_EARLY = 45,	/* forwarded: a fragment arrived before its datagram's first fragment, and was queued until that arrived */
-	REASON_NO_ROOM = 46,		/* dropped: the flow table's buckets for this client address and port are full, and none of their flows can be evicted */
-	REASON_HELLO_DROPPED = 47,	/* dropped: SNI routing cannot process the segment now; the sender will retransmit it */
-	REASON_CONNECTION_UNKNOWN = 48,	/* dropped: the packet has no flow, and its listener cannot adopt connections mid-stream; the client gets an RST */
-	REASON_TARGET_SILENT = 49,	/* dropped: the ClientHello was read, but no target answered in time; the client gets an RST */
-	REASON_SYN_ANSWERED = 50,	/* taken: this host answered a SYN itself, because the listener has SNI routes */
-	REASON_HELLO_TAKEN = 51,	/* taken: SNI routing consumed a packet, other than a SYN, of a connection that waits for its target */
-	REASON_HELLO_REJECTED = 52,	/* dropped: the ClientHello could not be read, and the listener has :when-no-name :reject; the client gets an RST */
-	REASON_NO_SOURCE_PORT = 53,	/* dropped: none of the source ports that were tried was available */
-	REASON_UNROUTABLE = 54,		/* dropped: a full NAT or DSR packet has no route, or has a route that only the kernel's stack can use */
-	REASON_TOO_BIG = 55,		/* dropped: a full NAT or DSR packet exceeds the path MTU, and the sender gets an ICMP error; also counts ICMP errors that report an MTU below SHARED_MTU_MIN */
-	REASON_TTL_EXPIRED = 56,	/* dropped: the TTL of a full NAT or DSR packet has run out; the sender gets an ICMP error */
-	REASON_HEADER_PENDING = 57,	/* dropped: the packet could reach the target before the PROXY header, or instead of that header */
-	REASON_FLOW_PENDING = 58,	/* dropped: the packet's flow may appear shortly, because another CPU is inserting it or an upgrade is copying it */
-	REASON_SYN_CHALLENGED = 59,	/* dropped: during a flood, a SYN was answered with a challenge to verify its source address; also counts the client's RST in response */
-	REASON_BEFORE_HANDSHAKE = 60,	/* dropped: the client sent the packet before the SYN-ACK, so it could reach an older connection on the same source port */
-	REASON_DENIED = 61,		/* dropped: an :allow or :deny list refuses the client */
-	REASON_TARGET_FULL = 62,	/* dropped: every eligible target has reached its :max-connections */
-	REASON_SYN_REFUSED = 63,	/* dropped: a target has refused a SYN, which can be retried on another target */
-	REASON_RETRIED = 64,		/* forwarded: a SYN goes to another target, because the previous one refused it or did not answer */
+#define ENUMERATOR(name, number, ...) REASON_##name = number,
+	REASONS(ENUMERATOR)
+#undef ENUMERATOR
 	REASON_COUNT,
 };
 

@@ -41,12 +41,26 @@ static __always_inline enum step refuse(struct scratch *scratch, enum reason rea
 	return STEP_REFUSE;
 }
 
+/* The verdicts in the table of abi/reason.h. */
+enum verdict {
+	VERDICT_FORWARDED,
+	VERDICT_PASSED,
+	VERDICT_PASSED_REWRITTEN,
+	VERDICT_DROPPED,
+	VERDICT_DROPPED_ELSEWHERE,
+	VERDICT_TAKEN,
+};
+
+/* DROPS is a constant with one bit for each reason. The bit is set if the reason's verdict is DROPPED. */
+#define DROP_BIT(name, number, verdict, ...) | (unsigned __int128)(VERDICT_##verdict == VERDICT_DROPPED) << number
+#define DROPS (0 REASONS(DROP_BIT))
+
 /* Whether a packet that is refused for this reason is dropped. If not, the packet is passed to the kernel. */
 static __always_inline int is_drop(enum reason reason)
 {
-	return (reason >= REASON_NO_TARGET && reason <= REASON_PROTECTED) ||
-	       (reason >= REASON_NO_ROOM && reason <= REASON_TARGET_SILENT) ||
-	       (reason >= REASON_NO_SOURCE_PORT && reason <= REASON_SYN_REFUSED);
+	if (reason < 64)
+		return (__u64)DROPS >> reason & 1;
+	return (__u64)(DROPS >> 64) >> reason % 64 & 1;
 }
 
 #endif

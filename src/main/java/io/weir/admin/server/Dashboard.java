@@ -45,6 +45,7 @@ final class Dashboard {
             "path.js",
             "poll.js",
             "problems.js",
+            "reason-table.js",
             "reasons.js",
             "series.js",
             "table.js",

@@ -17,18 +17,20 @@ import org.junit.jupiter.api.Test;
 class DashboardFilesTest {
 
     private static final Path SOURCES = Path.of("src/main/resources/io/weir/admin/server/dashboard");
+    private static final Path GENERATED = Path.of("target/generated/resources/io/weir/admin/server/dashboard");
 
     @Test
     void every_file_is_served_without_a_key_and_cached_by_etag() throws IOException {
         try (Rig rig = new Rig(Rig.settings(Optional.of("the-operators-key")));
-                Stream<Path> sources = Files.list(SOURCES)) {
+                Stream<Path> sources = Stream.concat(Files.list(SOURCES), Files.list(GENERATED))) {
             assertThat(sources.map(file -> file.getFileName().toString()))
                     .containsExactlyInAnyOrderElementsOf(Dashboard.FILES);
             for (String file : Dashboard.FILES) {
                 String path = file.equals("index.html") ? "/" : "/dashboard/" + file;
                 HttpResponse<String> got = rig.get(path);
                 assertThat(got.statusCode()).as(path).isEqualTo(200);
-                assertThat(got.body()).as(path).isEqualTo(Files.readString(SOURCES.resolve(file)));
+                Path source = (Files.exists(SOURCES.resolve(file)) ? SOURCES : GENERATED).resolve(file);
+                assertThat(got.body()).as(path).isEqualTo(Files.readString(source));
                 assertThat(got.headers().firstValue("Cache-Control")).hasValue("no-cache");
                 String tag = got.headers().firstValue("ETag").orElseThrow();
                 HttpResponse<String> again = rig.get(path, "If-None-Match", "\"other\", W/" + tag);
@@ -70,7 +72,7 @@ class DashboardFilesTest {
 
     @Test
     void every_drop_reason_has_a_description() throws IOException {
-        String words = Files.readString(SOURCES.resolve("reasons.js"));
+        String words = Files.readString(GENERATED.resolve("reason-table.js"));
         assertThat(Arrays.stream(Reason.values())
                         .filter(reason -> reason != Reason.NONE)
                         .map(Reason::text))

@@ -171,7 +171,7 @@ class AbiCheckTest {
                         .replace("__u32 expiry_paused_until;", "__u32 sleeping;")
                         .replace("__be32 identification;\n", "__u32 identification;\n")
                         .replace("	__u32 group;\n	__u32 flags; /* SERVICE", "	__u32 flags;\n	__u32 group; /* SERVICE")
-                        .replace("REASON_VLAN =", "REASON_TAGGED =")
+                        .replace("X(VLAN,", "X(TAGGED,")
                         .replace("__type(value, struct route);", "__type(value, struct service);")
                 + """
                 struct { __uint(type, BPF_MAP_TYPE_ARRAY); __uint(max_entries, 1); __type(key, __u32); __type(value, __u64); } more SEC(".maps");

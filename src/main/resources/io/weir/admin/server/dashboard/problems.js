@@ -3,7 +3,7 @@
 import { byId, keep, make, mark, say, show } from './dom.js';
 import { groupsOf } from './model.js';
 import { TARGETS_FAULTS, failureKey } from './poll.js';
-import { OUTCOMES, REASONS, meaningOf, toneOf } from './reasons.js';
+import { OUTCOMES, meaningOf, toneOf } from './reasons.js';
 import { plural, short, span } from './words.js';
 
 const SHOWN = 4;
@@ -45,7 +45,7 @@ function* ofNode(seen) {
   for (const [name, table] of Object.entries(seen.traffic.tables)) {
     const share = table.capacity > 0 ? table.entries / table.capacity : 0;
     if (name === 'flows' && share >= NEARLY_FULL) {
-      yield problem('warn', 'full', `The flow table is ${Math.floor(share * 100)} % full`, REASONS.table_full[1]);
+      yield problem('warn', 'full', `The flow table is ${Math.floor(share * 100)} % full`, meaningOf({ reason: 'table_full' }));
     }
   }
   for (const name of seen.dns.filter((one) => one['last-error'])) {

@@ -1,0 +1,41 @@
+package io.weir.dataplane.abi;
+
+import java.util.Locale;
+
+/**
+ * Why a packet needed special handling. The build generates the constants from {@code bpf/abi/reason.h}, and inserts
+ * them into {@code src/main/templates/Reason.java}.
+ */
+public enum Reason {
+    // GENERATED ROWS
+    ;
+
+    public enum Verdict {
+        FORWARDED,
+        PASSED,
+        PASSED_REWRITTEN,
+        DROPPED,
+        /** Consumed by the data path, which answers the client itself until the TLS server name selects a target. */
+        TAKEN;
+
+        /** Returns the verdict's name as shown in metrics and {@code weir status}. */
+        public String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    private final Verdict verdict;
+
+    Reason(Verdict verdict) {
+        this.verdict = verdict;
+    }
+
+    public Verdict verdict() {
+        return verdict;
+    }
+
+    /** Returns the reason's name as shown in metrics and {@code weir status}. */
+    public String text() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}
