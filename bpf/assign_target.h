@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Assigns a target to a new flow. The flow gets the selected target, or an alternative if that target cannot answer the
+ * client.
+ */
+#ifndef WEIR_ASSIGN_TARGET_H
+#define WEIR_ASSIGN_TARGET_H
+
+#include "select/pool.h"
+#include "unconfirmed.h"
+
+/*
+ * How many Maglev slots are searched for another target. The search nearly always finds a target that owns 10 % of the
+ * slots. It finds a target that owns 1 % in 7 of 10 cases.
+ */
+#define OTHER_SLOTS 128
+/* If the slots yield no target, this many group members are tried. No host has this many targets in one group. */
+#define OTHER_MEMBERS 16
+
+#define NO_TARGET -1
+
+static __always_inline const struct target *target_at(__u32 index)
+{
+	return bpf_map_lookup_elem(&targets, &index);
+}
+
+/*
+ * Returns the index of the nth alternative to the chosen target, or -1 after the last. The first alternatives come from
+ * the subsequent Maglev slots, and the rest from the group's member list.
+ */
+__noinline int nth_other_target(struct choice *choice, __u32 n)
+{
+	if (!choice)
+		return NO_TARGET;
+	return n <= OTHER_SLOTS ? nth_slot_target(choice->slice.offset, choice->slice.size, choice->slot + n) :
+				  nth_member(choice->slice.offset, choice->slice.size, n);
+}
+
+/* This function is global, so that the verifier checks it once and not for each iteration of the caller's loop. */
+__noinline bool target_can_answer(struct scratch *scratch, __u32 index)
+{
+	const struct target *target = target_at(index);
+
+	return scratch && target && mode_can_answer(scratch->service.flags, target, scratch->packet.key.source);
+}
+
+/*
+ * Selects another target when the hash has selected the client's own host. It takes the next target in the Maglev
+ * table, so that all nodes agree. If the client's host fills nearly all slots, the group's members are tried in order.
+ */
+__noinline int select_other_than_client(struct scratch *scratch)
+{
+	if (!scratch)
+		return NO_TARGET;
+#pragma clang loop unroll(disable)
+	for (int i = 1; i <= OTHER_SLOTS + OTHER_MEMBERS; i++) {
+		int index = nth_other_target(&scratch->choice, i);
+
+		if (index < 0)
+			return NO_TARGET;
+		if (target_can_answer(scratch, index))
+			return index;
+	}
+	return NO_TARGET;
+}
+
+/* Selects a target for the flow in scratch->entry. Returns REASON_NONE, or the reason why there is no target. */
+static __always_inline enum reason assign_target(struct scratch *scratch, const struct settings *settings)
+{
+	const struct target *target;
+	enum reason reason;
+	__u32 index = 0;
+
+	reason = select_target(&scratch->packet, &scratch->service, settings, &scratch->choice, &index);
+	if (reason)
+		return reason;
+	target = target_at(index);
+	if (target && !mode_can_answer(scratch->service.flags, target, scratch->packet.key.source)) {
+		index = select_other_than_client(scratch);
+		if (index == (__u32)NO_TARGET)
+			return REASON_OWN_CLIENT;
+		target = target_at(index);
+	}
+	if (!mode_reaches(scratch->service.flags, target, scratch->packet.family))
+		return REASON_NO_TARGET;
+	entry_assign(&scratch->entry, index, target);
+	return REASON_NONE;
+}
+
+#endif
