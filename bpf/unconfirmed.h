@@ -145,7 +145,7 @@ static __always_inline enum step pick_up(hook_context *context, struct scratch *
 		return STEP_FIND_CONFIRMED;
 	if (find_deleted(context, scratch))
 		return STEP_TRACK_DELETED;
-	if (!(service->flags & SERVICE_PICK_UP))
+	if (!(service->flags & SERVICE_HAS_VIP))
 		return refuse(scratch, REASON_NO_FLOW);
 	return mode_proxies_listener(service) ? refuse(scratch, REASON_CONNECTION_UNKNOWN) : STEP_OPEN_FLOW;
 }

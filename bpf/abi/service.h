@@ -30,11 +30,14 @@ struct range_key {
 WEIR_ASSERT_SIZE(struct range_key, 28);
 #define RANGE_BITS 176 /* the number of bits before the port in struct service_key */
 
-/* Bits of service.flags and route.flags. */
+/*
+ * Bits of service.flags and route.flags. This enum is not part of the ABI hash, so versions with different flags share
+ * their maps. Append new flags, never reuse a bit, and let an unset flag mean the previous behavior.
+ */
 enum service_flag {
 	SERVICE_ROUTES = 1,	/* the listener has routes that select a target group by the client's address */
 	SERVICE_PERSISTENT = 2, /* the client's address alone chooses the target */
-	SERVICE_PICK_UP = 4,	/* the listener adopts connections in mid-stream if they began on another node; see SERVICE_HAS_VIP */
+	SERVICE_HAS_VIP = 4,	/* the listener has a VIP, so it also adopts connections in mid-stream that began on another node */
 	SERVICE_SAME_PORT = 8,	/* the listener has several ports; if a target has no configured port, packets keep their destination port */
 	SERVICE_REJECT = 16,	/* :when-no-target :reject */
 	SERVICE_SNI = 32,	/* the listener is for TCP and has SNI routes */
@@ -46,17 +49,11 @@ enum service_flag {
 	SERVICE_DSR = 2048,	/* :mode :dsr */
 	SERVICE_TUNNEL = 4096,	/* :encapsulation :ipip or :gue */
 	SERVICE_LOCAL = 8192,	/* :address :local */
-	SERVICE_TURNS = 16384,	/* :algorithm :round-robin */
+	SERVICE_ROUND_ROBIN = 16384, /* :algorithm :round-robin */
 	SERVICE_LEAST = 32768,	/* :algorithm :least-connections */
 	SERVICE_STORED = 65536, /* :session-persistence with a timeout */
 	SERVICE_ACCESS = 131072, /* :allow or :deny */
 };
-
-/*
- * SERVICE_HAS_VIP is an alias of SERVICE_PICK_UP, because a listener adopts connections mid-stream if and only if it
- * has a VIP. The alias is a macro, because renaming the enum value would change the ABI hash.
- */
-#define SERVICE_HAS_VIP SERVICE_PICK_UP
 
 #define FAMILY_SOURCES 16
 

@@ -20,7 +20,7 @@
 /* Whether a listener's targets must be chosen by pool_select(), and not by the hash alone. */
 static __always_inline bool is_pooled(const struct service *service, const struct settings *settings)
 {
-	return service->flags & (SERVICE_TURNS | SERVICE_LEAST | SERVICE_STORED) ||
+	return service->flags & (SERVICE_ROUND_ROBIN | SERVICE_LEAST | SERVICE_STORED) ||
 	       settings->flags & SETTINGS_LIMIT_CONNECTIONS;
 }
 
@@ -117,8 +117,9 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	if (index >= 0)
 		return is_target_full(index, settings) ? -REASON_TARGET_FULL : index;
 
-	turn = service->flags & SERVICE_TURNS && !choice->is_by_client ? round_robin_counter(packet, service, choice) :
-									 NULL;
+	turn = service->flags & SERVICE_ROUND_ROBIN && !choice->is_by_client ?
+		       round_robin_counter(packet, service, choice) :
+		       NULL;
 	if (turn) {
 		choice->slot = READ_ONCE(*turn) % choice->slice.size;
 		choice->has_turn = true;

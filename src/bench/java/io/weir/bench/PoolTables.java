@@ -9,6 +9,7 @@ import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.PoolAbi;
 import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.flows.KernelPersistence;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.flow.persistence.PersistenceEntry;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.model.Cidr;
@@ -34,13 +35,13 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
     /** The balancing options to measure, with their names in the report. */
     enum Key {
         NONE("none", 0),
-        ROUND_ROBIN("round robin", ServiceAbi.SERVICE_TURNS),
-        LEAST_CONNECTIONS("least connections", ServiceAbi.SERVICE_LEAST),
+        ROUND_ROBIN("round robin", Flag.ROUND_ROBIN.bit()),
+        LEAST_CONNECTIONS("least connections", Flag.LEAST.bit()),
         MAX_CONNECTIONS("max-connections", 0),
         RETRIES("retries", 0),
-        STORED("stored persistence", ServiceAbi.SERVICE_STORED | ServiceAbi.SERVICE_PERSISTENT),
-        FEW_DENIED("deny 10", ServiceAbi.SERVICE_ACCESS),
-        MANY_DENIED("deny 100,000", ServiceAbi.SERVICE_ACCESS);
+        STORED("stored persistence", Flag.STORED.bit() | Flag.PERSISTENT.bit()),
+        FEW_DENIED("deny 10", Flag.ACCESS.bit()),
+        MANY_DENIED("deny 100,000", Flag.ACCESS.bit());
 
         final String text;
         private final int flags;
@@ -84,7 +85,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
 
     private void listener(Key key, Arena arena) {
         MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
-        ServiceAbi.Service.FLAGS.set(service, ServiceAbi.SERVICE_PICK_UP | key.flags);
+        ServiceAbi.Service.FLAGS.set(service, Flag.HAS_VIP.bit() | key.flags);
         ServiceAbi.Service.RETRIES.set(service, key == Key.RETRIES ? 2 : 0);
         if (key == Key.STORED) {
             MemorySegment options = ServiceAbi.Service.OPTIONS.slice(service, 0);

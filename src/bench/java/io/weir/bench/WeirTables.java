@@ -24,6 +24,7 @@ import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.PortIndex;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.dataplane.maps.SourceTable;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.flow.OwnFlows;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfProgram;
@@ -326,7 +327,7 @@ final class WeirTables implements AutoCloseable {
             members.writeShorts(Math.ceilDiv(offset, SLOTS_A_MEMBER), (short) 1, (short) 0, (short) index);
         }
         MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
-        ServiceAbi.Service.FLAGS.set(service, ServiceAbi.SERVICE_PICK_UP);
+        ServiceAbi.Service.FLAGS.set(service, Flag.HAS_VIP.bit());
         writeService(net, TCP, service);
         writeService(net, UDP, service);
     }

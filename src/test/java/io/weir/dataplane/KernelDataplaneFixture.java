@@ -80,7 +80,7 @@ abstract class KernelDataplaneFixture {
                 new ServiceOptions(
                         Set.of(
                                 ServiceOptions.Flag.ROUTES,
-                                ServiceOptions.Flag.PICK_UP,
+                                ServiceOptions.Flag.HAS_VIP,
                                 ServiceOptions.Flag.REJECT_UNNAMED),
                         Duration.ofMillis(4500)));
         dataplane.apply(new Write.PutService(

@@ -44,7 +44,7 @@ final class DirectReturnRows {
 
         void leaveMode() {
             story.weights(TARGET);
-            story.forwardBy(Modes.of(0));
+            story.forwardBy(Modes.of());
         }
 
         Step sends(Packet packet) {

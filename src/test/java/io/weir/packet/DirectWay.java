@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.packet;
 
-import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.flow.FlowRecord;
 import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
@@ -28,8 +28,7 @@ record DirectWay(DirectReturn way, boolean crosses) {
             new DirectWay(DirectReturn.tunnel(GUE_PORT), true));
 
     Modes modes() {
-        return Modes.of(ServiceAbi.SERVICE_DSR | (way.isTunnel() ? ServiceAbi.SERVICE_TUNNEL : 0))
-                .withGuePort(way.guePort());
+        return (way.isTunnel() ? Modes.of(Flag.DSR, Flag.TUNNEL) : Modes.of(Flag.DSR)).withGuePort(way.guePort());
     }
 
     Family outer(Family inner) {

@@ -15,8 +15,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.Reason;
-import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.maps.HostTables;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.packet.Counters.Count;
 import java.util.List;
 import java.util.Map;
@@ -100,7 +100,7 @@ final class EndpointRows {
                         story -> withLocalVip(story, () -> expectPromotion(story, FAR_CLIENT))),
                 promotingRow("its client is on the link", story -> expectPromotion(story, CLIENT)),
                 promotingRow("the listener is in full NAT", story -> {
-                    story.forwardBy(Modes.of(ServiceAbi.SERVICE_FULL_NAT));
+                    story.forwardBy(Modes.of(Flag.FULL_NAT));
                     expectPromotion(story, FAR_CLIENT);
                 }));
     }
@@ -170,7 +170,7 @@ final class EndpointRows {
                         })
                         .counting(Reason.LOCAL_TARGET),
                 Row.of("with direct return, a client on this host whose address is the VIP stays here", story -> {
-                            story.forwardBy(Modes.of(ServiceAbi.SERVICE_DSR));
+                            story.forwardBy(Modes.of(Flag.DSR));
                             Packet syn = story.syn(CLIENT, VIP).outOf(VIP.address(story.family()), CLIENT.port());
                             story.here(Side.LOOPBACK, syn).passed(Reason.LOCAL_TARGET);
                         })
@@ -179,7 +179,7 @@ final class EndpointRows {
     }
 
     private static Translated peerHasFullNatFlow(Story story) {
-        story.forwardBy(Modes.of(ServiceAbi.SERVICE_FULL_NAT));
+        story.forwardBy(Modes.of(Flag.FULL_NAT));
         Translated flow = Translated.usual(story).to(OWN_TARGET).as(VIP, Modes.FIRST_PORT);
         story.path().shadows().put(PeerFlows.PEER, List.of(flow.asPeerHasIt()));
         return flow;
@@ -190,7 +190,7 @@ final class EndpointRows {
     }
 
     private static void servesWithPeer(Story story) {
-        story.forwardBy(Modes.of(ServiceAbi.SERVICE_DSR));
+        story.forwardBy(Modes.of(Flag.DSR));
         HostTables.writeServerMacs(
                 story.path().objects().map(MapShape.SERVER_MACS),
                 Map.of(VIP.address(story.family()), List.of(PEER.mac().bytes())));

@@ -16,7 +16,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Reason;
-import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
@@ -95,7 +95,7 @@ class ExpiryTest extends SurroundedTest {
     @Test
     void with_direct_return_a_closed_flow_is_remembered_so_that_a_late_packet_reaches_its_target() {
         run(Family.V4, story -> {
-            story.forwardBy(Modes.of(ServiceAbi.SERVICE_DSR));
+            story.forwardBy(Modes.of(Flag.DSR));
             Stream.of(story.syn(CLIENT, VIP), story.tcp(CLIENT, VIP, ACK), story.tcp(CLIENT, VIP, FIN | ACK))
                     .forEach(packet -> story.path().pass(Hook.XDP, Side.CLIENTS, packet.frame(), 0));
             int target = Setup.index(TARGET, Family.V4);

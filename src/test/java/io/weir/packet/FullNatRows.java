@@ -21,8 +21,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.Reason;
-import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.maps.SettingsTable;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Transport.Icmp;
@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 /** Test cases for the packets of a single connection in full NAT and in hairpin NAT. */
 final class FullNatRows {
 
-    static final Modes FULL_NAT = Modes.of(ServiceAbi.SERVICE_FULL_NAT);
+    static final Modes FULL_NAT = Modes.of(Flag.FULL_NAT);
 
     private FullNatRows() {}
 
@@ -151,20 +151,20 @@ final class FullNatRows {
                                     .counting(Count.HANDSHAKES)
                                     .confirming(TARGET)
                                     .sent(again.forwarded(again.request(ACK)));
-                            story.forwardBy(Modes.of(0));
+                            story.forwardBy(Modes.of());
                             later.exchanges();
                             again.exchanges();
                             story.handshake(FAR_CLIENT, VIP, TARGET);
                         }),
                 Row.of("hairpin translates only the target itself and its neighbours", story -> {
-                    story.forwardBy(Modes.of(ServiceAbi.SERVICE_HAIRPIN).withSources(VIP));
+                    story.forwardBy(Modes.of(Flag.HAIRPIN).withSources(VIP));
                     story.handshake();
                     Translated neighbour = Translated.usual(story)
                             .of(SERVER_ROUTER)
                             .fromPort(40_000)
                             .as(VIP, Modes.FIRST_PORT);
                     neighbour.connects().exchanges();
-                    story.forwardBy(Modes.of(ServiceAbi.SERVICE_HAIRPIN));
+                    story.forwardBy(Modes.of(Flag.HAIRPIN));
                     Translated itself = Translated.usual(story).of(TARGET).fromPort(40_000);
                     itself.begins();
                     Packet synAck = itself.reply(story.synAck(TARGET, TARGET));
@@ -212,7 +212,7 @@ final class FullNatRows {
                         })
                         .counting(Reason.TOO_BIG),
                 Row.of("with hairpin, the minimum MTU applies only to flows with a translated source", story -> {
-                            story.forwardBy(Modes.of(ServiceAbi.SERVICE_HAIRPIN));
+                            story.forwardBy(Modes.of(Flag.HAIRPIN));
                             story.handshake();
                             Packet reply = story.tcp(TARGET, CLIENT, ACK);
                             story.client(tooBig(story, ROUTER, VIP, reply.outOf(VIP), 552))

@@ -12,6 +12,7 @@ import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.DelayedBinding;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.Cpus;
 import io.weir.linux.bpf.TestRun;
@@ -136,7 +137,7 @@ final class Hellos {
         change(MapShape.SERVICES, service -> {
             ServiceAbi.Service.HELLO_TIMEOUT_MS.set(service, timeoutMs);
             ServiceAbi.Service.FLAGS.set(
-                    service, ServiceAbi.Service.FLAGS.get(service) | (rejects ? ServiceAbi.SERVICE_REJECT_UNNAMED : 0));
+                    service, ServiceAbi.Service.FLAGS.get(service) | (rejects ? Flag.REJECT_UNNAMED.bit() : 0));
         });
     }
 

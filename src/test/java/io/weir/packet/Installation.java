@@ -6,6 +6,7 @@ import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.abi.VipFilter;
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.model.ControlPlane.Rate;
@@ -240,7 +241,7 @@ final class Installation {
                     key, 2L * wanted.proxy() + wanted.network().family().ordinal());
             Addresses.put(ServiceAbi.RouteKey.SOURCE, key, wanted.network());
             ServiceAbi.Route.GROUP.set(route, wanted.group());
-            ServiceAbi.Route.FLAGS.set(route, wanted.persistent() ? ServiceAbi.SERVICE_PERSISTENT : 0);
+            ServiceAbi.Route.FLAGS.set(route, wanted.persistent() ? Flag.PERSISTENT.bit() : 0);
             map(MapShape.ROUTES).update(key, route);
         }
     }
@@ -253,7 +254,7 @@ final class Installation {
             ServiceAbi.SniKey.PROXY.set(key, wanted.proxy());
             key.setString(ServiceAbi.SniKey.NAME.offset(), wanted.name());
             ServiceAbi.Route.GROUP.set(route, wanted.group());
-            ServiceAbi.Route.FLAGS.set(route, wanted.persistent() ? ServiceAbi.SERVICE_PERSISTENT : 0);
+            ServiceAbi.Route.FLAGS.set(route, wanted.persistent() ? Flag.PERSISTENT.bit() : 0);
             map(MapShape.SNI_ROUTES).update(key, route);
         }
     }
@@ -279,14 +280,12 @@ final class Installation {
                 ServiceAbi.Service.GROUP.set(service, listener.group());
                 ServiceAbi.Service.FLAGS.set(
                         service,
-                        (setup.hasRoutes(listener.proxy()) ? ServiceAbi.SERVICE_ROUTES : 0)
-                                | (listener.persistent() ? ServiceAbi.SERVICE_PERSISTENT : 0)
-                                | (protocol == Protocol.TCP && setup.hasNames(listener.proxy())
-                                        ? ServiceAbi.SERVICE_SNI
-                                        : 0)
-                                | (listener.pickUp() ? ServiceAbi.SERVICE_PICK_UP : 0)
-                                | (listener.rejects() ? ServiceAbi.SERVICE_REJECT : 0)
-                                | (listener.ports().isOnePort() ? 0 : ServiceAbi.SERVICE_SAME_PORT));
+                        (setup.hasRoutes(listener.proxy()) ? Flag.ROUTES.bit() : 0)
+                                | (listener.persistent() ? Flag.PERSISTENT.bit() : 0)
+                                | (protocol == Protocol.TCP && setup.hasNames(listener.proxy()) ? Flag.SNI.bit() : 0)
+                                | (listener.pickUp() ? Flag.HAS_VIP.bit() : 0)
+                                | (listener.rejects() ? Flag.REJECT.bit() : 0)
+                                | (listener.ports().isOnePort() ? 0 : Flag.SAME_PORT.bit()));
                 if (listener.ports().isOnePort()) {
                     map(MapShape.SERVICES).update(key, service);
                 } else {

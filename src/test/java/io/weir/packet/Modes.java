@@ -11,6 +11,7 @@ import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.PortIndex;
 import io.weir.dataplane.maps.SourceTable;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MapIds;
 import io.weir.linux.bpf.MappedArray;
@@ -20,6 +21,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The forwarding modes of all listeners. They overwrite the values written by {@link Installation}.
@@ -39,8 +41,8 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
     private static final int SETS = 2;
 
     /** Returns modes with only one NAT source port, so that tests can predict the port. */
-    public static Modes of(int flags) {
-        return new Modes(flags, List.of(), 1, 0, 1, 0);
+    public static Modes of(Flag... flags) {
+        return new Modes(Flag.bits(Set.of(flags)), List.of(), 1, 0, 1, 0);
     }
 
     public Modes withPorts(int count) {

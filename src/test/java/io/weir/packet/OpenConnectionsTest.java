@@ -16,10 +16,10 @@ import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.SettingsTable;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.lab.Await;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress.Family;
@@ -94,7 +94,7 @@ class OpenConnectionsTest extends SurroundedTest {
     @Test
     void with_direct_return_a_connection_is_open_until_the_client_closes_it() {
         run(Family.V4, story -> {
-            story.forwardBy(Modes.of(ServiceAbi.SERVICE_DSR));
+            story.forwardBy(Modes.of(Flag.DSR));
             pass(story, Side.CLIENTS, story.syn(CLIENT, VIP));
             pass(story, Side.CLIENTS, story.tcp(CLIENT, VIP, ACK));
             assertOpen(story, 1);

@@ -10,7 +10,7 @@ import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.RST;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
@@ -68,8 +68,8 @@ class PoolModelTest {
             this.random = random;
             this.story =
                     new Story(Family.values()[random.nextInt(2)], random.nextBoolean() ? Hook.XDP : Hook.INGRESS, path);
-            this.algorithm = List.of(0, ServiceAbi.SERVICE_TURNS, ServiceAbi.SERVICE_LEAST)
-                    .get(random.nextInt(3));
+            this.algorithm =
+                    List.of(0, Flag.ROUND_ROBIN.bit(), Flag.LEAST.bit()).get(random.nextInt(3));
             this.stores = random.nextInt(3) == 0;
             boolean isLimited = random.nextBoolean();
             for (Role target : TARGETS) {
@@ -138,7 +138,7 @@ class PoolModelTest {
             if (algorithm == 0) {
                 return candidates;
             }
-            if (algorithm == ServiceAbi.SERVICE_TURNS && roomy.contains(due)) {
+            if (algorithm == Flag.ROUND_ROBIN.bit() && roomy.contains(due)) {
                 return Set.of(due);
             }
             return those(target ->

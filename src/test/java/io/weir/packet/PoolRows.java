@@ -14,7 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.Reason;
-import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.engine.image.ServiceOptions.ProxyOptions;
 import io.weir.model.Cidr;
 import io.weir.packet.Counters.Count;
@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 /** Test cases for choosing a target: round robin, least connections, access lists and session persistence. */
 final class PoolRows {
 
-    private static final Pooling TURNS = Pooling.of(ServiceAbi.SERVICE_TURNS);
-    private static final Pooling LEAST = Pooling.of(ServiceAbi.SERVICE_LEAST);
+    private static final Pooling TURNS = Pooling.of(Flag.ROUND_ROBIN.bit());
+    private static final Pooling LEAST = Pooling.of(Flag.LEAST.bit());
     private static final Pooling STORED = TURNS.storing(32, 128);
 
     private PoolRows() {}

@@ -6,6 +6,7 @@ import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.PoolAbi;
 import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.engine.image.ServiceOptions.ProxyOptions;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MappedArray;
@@ -40,7 +41,7 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
     }
 
     Pooling withAccess(Map<Cidr, Boolean> rules) {
-        return new Pooling(flags | ServiceAbi.SERVICE_ACCESS, retries, rules, limits, options);
+        return new Pooling(flags | Flag.ACCESS.bit(), retries, rules, limits, options);
     }
 
     Pooling withLimits(Map<Role, Integer> most) {
@@ -53,7 +54,7 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
 
     Pooling storing(int prefixV4, int prefixV6) {
         return new Pooling(
-                flags | ServiceAbi.SERVICE_STORED,
+                flags | Flag.STORED.bit(),
                 retries,
                 access,
                 limits,

@@ -17,7 +17,7 @@ import static io.weir.packet.Transport.SYN;
 import static io.weir.packet.Transport.TCP;
 
 import io.weir.dataplane.abi.Reason;
-import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.ProxyProtocolRows.Headed;
 import io.weir.packet.Transport.Tcp;
@@ -163,7 +163,7 @@ final class ProxyGuardRows {
     }
 
     private static Story shadowed(Story story) {
-        story.forwardBy(Modes.of(ServiceAbi.SERVICE_PROXY_V2));
+        story.forwardBy(Modes.of(Flag.PROXY_V2));
         story.carriedByPeer(TCP);
         return story;
     }

@@ -13,7 +13,7 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 
 import io.weir.dataplane.abi.Reason;
-import io.weir.dataplane.abi.ServiceAbi;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
@@ -28,8 +28,8 @@ import java.util.stream.Stream;
 /** Test cases for inserting the PROXY protocol header, in NAT and in full NAT. */
 final class ProxyProtocolRows {
 
-    private static final Modes V1 = Modes.of(ServiceAbi.SERVICE_PROXY_V1);
-    private static final Modes V2 = Modes.of(ServiceAbi.SERVICE_PROXY_V2);
+    private static final Modes V1 = Modes.of(Flag.PROXY_V1);
+    private static final Modes V2 = Modes.of(Flag.PROXY_V2);
     static final byte[] NOTHING = {};
     static final byte[] DATA = {'h', 'i'};
     static final byte[] TIMESTAMP = HexFormat.of().parseHex("0101080a0000000700000009");
@@ -151,7 +151,7 @@ final class ProxyProtocolRows {
                         })
                         .in(Family.V6),
                 Row.of("in full NAT the header names the client, and the packet has the source", story -> {
-                    story.forwardBy(Modes.of(ServiceAbi.SERVICE_FULL_NAT | ServiceAbi.SERVICE_PROXY_V2));
+                    story.forwardBy(Modes.of(Flag.FULL_NAT, Flag.PROXY_V2));
                     Headed headed = new Headed(story, v2Header(story.family()));
                     Translated source = Translated.usual(story);
                     int length = headed.header().length;

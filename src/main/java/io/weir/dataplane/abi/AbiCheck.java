@@ -23,7 +23,11 @@ public final class AbiCheck {
 
     private static final Map<String, String> DESCRIPTIONS = describe(Abi.TYPES);
 
-    private static final String HASH = hash(String.join("\n", DESCRIPTIONS.values()));
+    /** The flags of listeners are not hashed: they are only appended, and each version ignores unknown bits. */
+    private static final String HASH = hash(DESCRIPTIONS.entrySet().stream()
+            .filter(type -> !type.getKey().equals("enum service_flag"))
+            .map(Map.Entry::getValue)
+            .collect(Collectors.joining("\n")));
 
     private AbiCheck() {}
 
@@ -51,7 +55,7 @@ public final class AbiCheck {
         }
     }
 
-    /** Returns a hash of all structs, enums and maps, as 12 hex digits. It names the directory of pinned maps. */
+    /** Returns a hash of the structs, enums and maps, as 12 hex digits. It names the directory of pinned maps. */
     public static String hash() {
         return HASH;
     }

@@ -3,25 +3,6 @@ package io.weir.dataplane.abi;
 /** The structs of {@code bpf/abi/abi.h} that select the group of targets for a new connection. */
 public final class ServiceAbi {
 
-    public static final int SERVICE_ROUTES = 1;
-    public static final int SERVICE_PERSISTENT = 2;
-    public static final int SERVICE_PICK_UP = 4;
-    public static final int SERVICE_SAME_PORT = 8;
-    public static final int SERVICE_REJECT = 16;
-    public static final int SERVICE_SNI = 32;
-    public static final int SERVICE_REJECT_UNNAMED = 64;
-    public static final int SERVICE_FULL_NAT = 128;
-    public static final int SERVICE_HAIRPIN = 256;
-    public static final int SERVICE_PROXY_V1 = 512;
-    public static final int SERVICE_PROXY_V2 = 1024;
-    public static final int SERVICE_DSR = 2048;
-    public static final int SERVICE_TUNNEL = 4096;
-    public static final int SERVICE_LOCAL = 8192;
-    public static final int SERVICE_TURNS = 16384;
-    public static final int SERVICE_LEAST = 32768;
-    public static final int SERVICE_STORED = 65536;
-    public static final int SERVICE_ACCESS = 131072;
-
     public static final int PORTS_IN_WORD = 16;
 
     public static final int PORT_BITS = 4;

@@ -12,6 +12,7 @@ import io.weir.dataplane.abi.ServiceAbi.ServiceKey;
 import io.weir.engine.image.AccessList;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.ServiceOptions;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
@@ -61,7 +62,7 @@ final class ServiceTable {
             MemorySegment value = Service.LAYOUT.allocate(arena);
             Service.PROXY.set(value, service.proxy());
             Service.GROUP.set(value, service.group());
-            Service.FLAGS.set(value, bits(service.options().flags()));
+            Service.FLAGS.set(value, Flag.bits(service.options().flags()));
             Service.HELLO_TIMEOUT_MS.set(value, service.options().helloTimeout().toMillis());
             Service.GUE_PORT.set(value, service.options().guePort());
             Service.RETRIES.set(value, service.options().retries());
@@ -147,13 +148,13 @@ final class ServiceTable {
     static MemorySegment value(Image.Route route, Arena arena) {
         MemorySegment value = Route.LAYOUT.allocate(arena);
         Route.GROUP.set(value, route.group());
-        Route.FLAGS.set(value, route.persistent() ? ServiceAbi.SERVICE_PERSISTENT : 0);
+        Route.FLAGS.set(value, route.persistent() ? Flag.PERSISTENT.bit() : 0);
         return value;
     }
 
     static Image.Route route(MemorySegment value) {
         return new Image.Route(
-                Route.GROUP.getInt(value), (Route.FLAGS.getInt(value) & ServiceAbi.SERVICE_PERSISTENT) != 0);
+                Route.GROUP.getInt(value), (Route.FLAGS.getInt(value) & Flag.PERSISTENT.bit()) != 0);
     }
 
     void remove(Image.RouteKey key) {
@@ -214,21 +215,10 @@ final class ServiceTable {
         return struct;
     }
 
-    private static int bits(Set<ServiceOptions.Flag> flags) {
-        return flags.stream().mapToInt(ServiceTable::bit).sum();
-    }
-
-    private static Set<ServiceOptions.Flag> flags(int bits) {
-        Set<ServiceOptions.Flag> flags = EnumSet.noneOf(ServiceOptions.Flag.class);
-        for (ServiceOptions.Flag flag : ServiceOptions.Flag.values()) {
-            if ((bits & bit(flag)) != 0) {
-                flags.add(flag);
-            }
-        }
+    /** Ignores unknown bits, which a later version may have left in the map. */
+    private static Set<Flag> flags(int bits) {
+        Set<Flag> flags = EnumSet.allOf(Flag.class);
+        flags.removeIf(flag -> (bits & flag.bit()) == 0);
         return flags;
-    }
-
-    private static int bit(ServiceOptions.Flag flag) {
-        return 1 << flag.ordinal();
     }
 }

@@ -51,7 +51,7 @@ public record ServiceOptions(
     public enum Flag {
         ROUTES,
         PERSISTENT,
-        PICK_UP,
+        HAS_VIP,
         SAME_PORT,
         REJECT,
         SNI,
@@ -63,10 +63,20 @@ public record ServiceOptions(
         DSR,
         TUNNEL,
         LOCAL,
-        TURNS,
+        ROUND_ROBIN,
         LEAST,
         STORED,
-        ACCESS
+        ACCESS;
+
+        /** Returns the flag's value in {@code enum service_flag}. */
+        public int bit() {
+            return 1 << ordinal();
+        }
+
+        /** Returns the bits of all these flags. */
+        public static int bits(Set<Flag> flags) {
+            return flags.stream().mapToInt(Flag::bit).sum();
+        }
     }
 
     public ServiceOptions {
@@ -137,11 +147,11 @@ public record ServiceOptions(
             case PERSISTENT ->
                 proxy.sessionPersistence() || applies(Flag.STORED, proxy, protocol, settings) && algorithm.hashes();
             case LOCAL -> proxy.listen().isLocal();
-            case TURNS -> algorithm == Algorithm.ROUND_ROBIN;
+            case ROUND_ROBIN -> algorithm == Algorithm.ROUND_ROBIN;
             case LEAST -> algorithm == Algorithm.LEAST_CONNECTIONS;
             case STORED -> proxy.option(ProxyOption.STORED_PERSISTENCE).isPresent();
             case ACCESS -> !AccessList.of(proxy).equals(AccessList.NONE);
-            case PICK_UP -> proxy.listen().address().isPresent();
+            case HAS_VIP -> proxy.listen().address().isPresent();
             case SAME_PORT -> proxy.hasTargetsWithoutPort();
             case REJECT -> proxy.whenNoTarget() == WhenNoTarget.REJECT;
             case SNI -> protocol == Protocol.TCP && !proxy.sniRoutes().isEmpty();

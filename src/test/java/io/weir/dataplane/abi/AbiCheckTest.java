@@ -104,12 +104,7 @@ class AbiCheckTest {
         Map<String, Long> constants = new HashMap<>();
         SUBJECTS.forEach(subject -> numbers(subject, "", constants));
         constants.keySet().removeAll(SIZES);
-        for (ServiceOptions.Flag flag : ServiceOptions.Flag.values()) {
-            long bit = 1L << flag.ordinal();
-            assertThat(constants.computeIfAbsent("SERVICE_" + flag, _ -> bit))
-                    .as("%s", flag)
-                    .isEqualTo(bit);
-        }
+        Stream.of(ServiceOptions.Flag.values()).forEach(flag -> constants.put("SERVICE_" + flag, (long) flag.bit()));
         numbers(type("io.weir.engine.plan.PortBits"), "PORT_", constants);
         constants.keySet().removeAll(Set.of("PORT_LISTENER", "PORT_TARGET")); // TCP|UDP masks, not in the C enum
         Stream.of(FlowState.values()).forEach(state -> constants.put("FLOW_" + state, (long) state.ordinal()));
@@ -188,12 +183,38 @@ class AbiCheckTest {
                         "map more");
     }
 
+    /** The ABI hash does not cover these flags, so another version may read them from the same pinned maps. */
+    @Test
+    void released_service_flags_keep_their_bits() {
+        assertThat(Stream.of(ServiceOptions.Flag.values()).map(flag -> flag + "=" + flag.bit()))
+                .startsWith(
+                        "ROUTES=1",
+                        "PERSISTENT=2",
+                        "HAS_VIP=4",
+                        "SAME_PORT=8",
+                        "REJECT=16",
+                        "SNI=32",
+                        "REJECT_UNNAMED=64",
+                        "FULL_NAT=128",
+                        "HAIRPIN=256",
+                        "PROXY_V1=512",
+                        "PROXY_V2=1024",
+                        "DSR=2048",
+                        "TUNNEL=4096",
+                        "LOCAL=8192",
+                        "ROUND_ROBIN=16384",
+                        "LEAST=32768",
+                        "STORED=65536",
+                        "ACCESS=131072");
+    }
+
     /**
      * The ABI hash names the directory of the pinned maps. If the hash changes, an upgrade must copy the maps instead
-     * of reusing them. Change the hash only for a new struct layout or a new enum constant.
+     * of reusing them. Change the hash only for a new struct layout or a new enum constant other than a
+     * service flag.
      */
     @Test
     void abi_hash_is_unchanged() {
-        assertThat(AbiCheck.hash()).isEqualTo("7f336abc0b02");
+        assertThat(AbiCheck.hash()).isEqualTo("bcf3af59c9dc");
     }
 }
