@@ -165,7 +165,7 @@ class AbiCheckTest {
                         .replace("__u64 handshake_resets;", "__u32 handshake_resets; __u32 more;")
                         .replace("__u32 expiry_paused_until;", "__u32 sleeping;")
                         .replace("__be32 identification;\n", "__u32 identification;\n")
-                        .replace("	__u32 group;\n	__u32 flags; /* SERVICE", "	__u32 flags;\n	__u32 group; /* SERVICE")
+                        .replace("route {\n\t__u32 group;\n\t__u32 flags;", "route { __u32 flags; __u32 group;")
                         .replace("X(VLAN,", "X(TAGGED,")
                         .replace("__type(value, struct route);", "__type(value, struct service);")
                 + """
