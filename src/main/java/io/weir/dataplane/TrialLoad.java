@@ -56,7 +56,7 @@ public record TrialLoad(List<String> stoppers, List<String> losses) {
         List<String> stoppers = new ArrayList<>(refusals(objects, objects.alwaysNeeded(), "weir cannot start"));
         List<String> losses = new ArrayList<>();
         if (mode == XdpMode.AUTO) {
-            losses.addAll(refusals(objects, xdp, "cards get TC instead of XDP, which is slower"));
+            losses.addAll(refusals(objects, xdp, "interfaces use TC instead of XDP, which is slower"));
         } else {
             stoppers.addAll(refusals(objects, xdp, "weir starts only with :xdp-mode :auto or :tc"));
         }

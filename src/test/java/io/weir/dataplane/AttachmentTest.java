@@ -172,13 +172,13 @@ class AttachmentTest extends KernelDataplaneFixture {
                     BpfObjects foreign = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
                 BpfLink behind = BpfLink.tcx(foreign.program(BpfObjects.EGRESS), index, TcDirection.INGRESS);
                 dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.TC)));
-                assertThat(dataplane.attachments().get("front").why()).isEqualTo("asked for by :xdp-mode");
+                assertThat(dataplane.attachments().get("front").why()).isEqualTo("set by :xdp-mode");
                 behind.close();
                 try (BpfLink _ = BpfLink.tcx(foreign.program(BpfObjects.EGRESS), index, TcDirection.INGRESS)) {
                     dataplane.apply(new Write.Attach(
                             "front", new Image.Hook(index, XdpMode.TC))); // attaching again refreshes the status
                     assertThat(dataplane.attachments().get("front").why())
-                            .contains("(weir_egress) sees packets first at TC");
+                            .contains("(weir_egress) runs before weir at TC");
                 }
             }
             return null;
@@ -269,7 +269,7 @@ class AttachmentTest extends KernelDataplaneFixture {
                 assertThatThrownBy(
                                 () -> dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.NATIVE))))
                         .isInstanceOf(DataplaneException.class)
-                        .hasMessageContaining("already has an XDP program, number " + program);
+                        .hasMessageContaining("already has an XDP program with id " + program);
                 assertThat(Xdp.query(index).orElseThrow().programId()).isEqualTo(program);
                 return null;
             }

@@ -63,7 +63,7 @@ class ForeignThingsTest {
         addForeignFilter();
         List<String> done = inside(() -> Detach.everythingUnder(pins, TcHook.Kind.FILTER));
         assertThat(done)
-                .contains("detached TC ingress from front", "left clsact on front: it has filters of others")
+                .contains("detached TC ingress from front", "left clsact on front: other programs have filters there")
                 .doesNotContain("removed clsact from front");
         assertThat(namespaces.in("lb", "tc filter show dev front egress"))
                 .contains("pref 7 ")

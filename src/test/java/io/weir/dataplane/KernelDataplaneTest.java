@@ -157,7 +157,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
         try {
             assertThatThrownBy(() -> open(settings))
                     .isInstanceOf(DataplaneException.class)
-                    .hasMessageContaining("holds 'somebody', which is not ours");
+                    .hasMessageContaining("contains 'somebody', which is not weir's");
             Detach.everythingUnder(pins);
             assertThat(pins.resolve("somebody")).exists();
         } finally {

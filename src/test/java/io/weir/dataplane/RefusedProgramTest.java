@@ -59,7 +59,8 @@ class RefusedProgramTest {
                 BpfObjects.load(new ObjectFiles(Map.of("weir_xdp", unchecked)), new Sizes(1000), Map.of())) {
             assertThat(ModeChoice.loaded(card, XdpMode.AUTO, ModeChoice.of(card, XdpMode.AUTO, false), objects))
                     .isEqualTo(new Attachment(
-                            XdpMode.TC, "the kernel refused to load the program weir_xdp: EACCES, the log says why"));
+                            XdpMode.TC,
+                            "the kernel refused to load the program weir_xdp: EACCES; see the log for details"));
         }
     }
 

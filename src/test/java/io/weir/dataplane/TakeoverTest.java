@@ -256,9 +256,8 @@ class TakeoverTest {
             Settings less = lab.settings().withMaxConnections(2);
             assertThatThrownBy(() -> lab.inside("lb", () -> TrafficLab.reopen(less)))
                     .isInstanceOf(DataplaneException.class)
-                    .hasMessage(
-                            "3 flows are established, more than :max-connections 2 has room for: set it to 3 or more,"
-                                    + " or wait until enough have ended");
+                    .hasMessage("3 flows are established, but :max-connections is 2: set it to 3 or more,"
+                            + " or wait until enough have ended");
             exchange();
             restart(lab.settings().withMaxConnections(3), List.of());
         }

@@ -133,12 +133,12 @@ class TwoDataPathsTest {
         assertThat(inside("lb", () -> elsewhere(0))).isEmpty();
         assertThat(inside("lb", () -> hooks(0))).containsExactly("front0");
         assertThat(inside("other", () -> elsewhere(0)))
-                .hasValue("is attached in another network namespace: enter that one (nsenter --net="
+                .hasValue("is attached in another network namespace: enter that namespace (nsenter --net="
                         + namespaces.path("lb") + ")");
         assertThat(inside("other", () -> hooks(0))).isEmpty();
         assertThat(inside("other", () -> DataPathLocations.absence(pins.getLast())))
                 .startsWith("nothing is pinned under " + pins.getLast())
-                .contains("this host has ", pins.getFirst().toString());
+                .contains("other pin paths on this host: ", pins.getFirst().toString());
     }
 
     private Optional<String> elsewhere(int number) {

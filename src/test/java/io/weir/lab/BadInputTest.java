@@ -91,7 +91,7 @@ class BadInputTest {
             node.stop();
             weir.detach();
         } else {
-            refused(node.end(), 1, "front already has an XDP program", "which is not ours");
+            refused(node.end(), 1, "front already has an XDP program", "which is not weir's");
         }
         nothingIsLeft();
         assertThat(site.balancer().run("bpftool net show"))

@@ -45,7 +45,7 @@ class ServiceUserTest {
             Proxy full = plain.proxies().getLast().with(ProxyOption.MODE, Mode.FULL_NAT);
             weir.write(weir.text(new Desired(List.of(plain.proxies().getFirst(), full), plain.settings())));
             String config = site.lab().file("weir.edn").toString();
-            for (String maps : List.of("made new maps", "adopted ")) {
+            for (String maps : List.of("created new maps", "adopted ")) {
                 Program program = weir.start(with(run, AS_USER), "run", "-c", config);
                 program.await(line -> line.contains(" ready: "));
                 assertThat(program.errors()).anyMatch(line -> line.contains(maps));

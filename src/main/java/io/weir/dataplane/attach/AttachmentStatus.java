@@ -28,7 +28,7 @@ final class AttachmentStatus {
     private static final Duration REFRESH = Duration.ofSeconds(10);
 
     private static final String SEES_FIRST =
-            " sees packets first at TC, and may consume them: detach it, or attach it after weir";
+            " runs before weir at TC, and may consume packets: detach that program, or attach it after weir";
 
     private final TcHook tc;
     private final Map<String, Attachment> reasons = new HashMap<>();
@@ -53,8 +53,8 @@ final class AttachmentStatus {
 
     /** Updates the status from the hooks found in the kernel, including hooks that an earlier process attached. */
     void found(Map<String, Image.Hook> hooks) {
-        hooks.forEach(
-                (name, hook) -> reasons.computeIfAbsent(name, _ -> new Attachment(hook.mode(), "found attached")));
+        hooks.forEach((name, hook) ->
+                reasons.computeIfAbsent(name, _ -> new Attachment(hook.mode(), "already attached at startup")));
         reasons.keySet().retainAll(hooks.keySet());
     }
 

@@ -230,7 +230,7 @@ public final class Attachments {
                 if (mode != XdpMode.AUTO) {
                     throw foreign.get();
                 }
-                return ModeChoice.refused(Optional.empty(), "it has another program");
+                return ModeChoice.refused(Optional.empty(), "the interface has another XDP program");
             }
         }
         xdp.detach(link.name());
@@ -310,7 +310,7 @@ public final class Attachments {
                 .orElseThrow(() -> new DataplaneException(
                         "there is no interface " + name + ": create it, or correct the name", 0));
         if (link.index() != index) {
-            throw new DataplaneException("interface " + name + " is no longer number " + index, 0);
+            throw new DataplaneException("interface " + name + " no longer has the index " + index, 0);
         }
         return link;
     }

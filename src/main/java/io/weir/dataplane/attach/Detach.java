@@ -70,8 +70,8 @@ public final class Detach {
     private static void releaseNextHops(HostRecord record, List<String> done) {
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;
         if (released > 0) {
-            done.add("released " + Plural.of(released, "neighbour whose MAC address", "neighbours whose MAC addresses")
-                    + " the kernel kept known");
+            done.add("released " + Plural.of(released, "neighbour", "neighbours")
+                    + " that the kernel kept resolved");
         }
     }
 
@@ -100,7 +100,7 @@ public final class Detach {
                 done.add(
                         bare
                                 ? "removed clsact from " + note.subject()
-                                : "left clsact on " + note.subject() + ": it has filters of others");
+                                : "left clsact on " + note.subject() + ": other programs have filters there");
             });
             record.remove(note);
         }

@@ -40,24 +40,24 @@ public final class ModeChoice {
         if (!carriesEthernet(link)) {
             throw new DataplaneException(
                     "interface " + link.name() + " carries no Ethernet frames (hardware type " + link.hardwareType()
-                            + "): the data path cannot read its packets, listen on another",
+                            + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
         if (wanted != XdpMode.AUTO) {
-            return new Attachment(wanted, "asked for by :xdp-mode");
+            return new Attachment(wanted, "set by :xdp-mode");
         }
         if (link.bus().isPresent()) {
-            return new Attachment(XdpMode.NATIVE, "its driver runs XDP");
+            return new Attachment(XdpMode.NATIVE, "the driver supports XDP");
         }
         if (link.isKind("bond") && !hasMembers) {
-            return new Attachment(XdpMode.TC, "a bond without members yet");
+            return new Attachment(XdpMode.TC, "the bond has no members yet");
         }
         if (link.isKind("bond")) {
-            return new Attachment(XdpMode.NATIVE, "the drivers of the bond's members run XDP");
+            return new Attachment(XdpMode.NATIVE, "the drivers of the bond's members support XDP");
         }
         return new Attachment(
                 XdpMode.TC,
-                "no card of its own: " + link.kind().orElse("loopback")
+                "not a physical NIC: " + link.kind().orElse("loopback")
                         + ", whose packets come from this host or through another interface");
     }
 
@@ -116,7 +116,7 @@ public final class ModeChoice {
                     link.name(),
                     KernelErrors.translate(refused).getMessage());
             String why = "the kernel refused to load the program " + program + ": " + refused.errorName()
-                    + ", the log says why";
+                    + "; see the log for details";
             if (wanted != XdpMode.AUTO) {
                 throw cannotRun(link, wanted, why, refused);
             }

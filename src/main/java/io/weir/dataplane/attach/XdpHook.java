@@ -40,8 +40,8 @@ record XdpHook(PinDirectory pins, BpfObjects objects) {
     static Optional<DataplaneException> foreign(NetworkLink link) {
         return Xdp.query(link.index())
                 .map(foreign -> new DataplaneException(
-                        "interface " + link.name() + " already has an XDP program, number " + foreign.programId()
-                                + ", which is not ours: detach it (bpftool prog show id " + foreign.programId()
+                        "interface " + link.name() + " already has an XDP program with id " + foreign.programId()
+                                + ", which is not weir's: detach it (bpftool prog show id " + foreign.programId()
                                 + ", ip link set dev " + link.name()
                                 + (foreign.mode() == Xdp.Mode.GENERIC ? " xdpgeneric" : " xdp")
                                 + " off), or set :xdp-mode :tc",

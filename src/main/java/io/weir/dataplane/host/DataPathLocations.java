@@ -25,7 +25,7 @@ public final class DataPathLocations {
             boolean isRecorded = new HostRecord(pinPath).namespace().isPresent();
             if (isRecorded && (hasOwnMounts() || !Pins.wouldLieInBpfFileSystem(pinPath))) {
                 return "the data path under " + pinPath
-                        + " is hidden here, as 'ip netns exec' hides /sys/fs/bpf: enter its"
+                        + " is hidden here, because 'ip netns exec' hides /sys/fs/bpf: enter its"
                         + " network namespace with nsenter --net=/run/netns/NAME";
             }
             return notFound(pinPath, HostRecord.pinned());
@@ -48,14 +48,14 @@ public final class DataPathLocations {
     private static String notFound(Path pinPath, List<Path> others) {
         Path parent = pinPath.toAbsolutePath().getParent();
         if (parent != null && Files.isDirectory(parent) && !Files.isExecutable(parent)) {
-            return "this user may not look for a data path under " + parent + ": run it with sudo";
+            return "permission denied while searching " + parent + " for a data path: run the command with sudo";
         }
-        return "nothing is pinned under " + pinPath + ": start it with 'weir run', or name the place with --pin-path"
+        return "nothing is pinned under " + pinPath + ": start the node with 'weir run', or set --pin-path"
                 + (others.isEmpty()
                         ? ""
                         : others.stream()
                                 .map(Path::toString)
-                                .collect(Collectors.joining(", ", " (this host has ", ")")));
+                                .collect(Collectors.joining(", ", " (other pin paths on this host: ", ")")));
     }
 
     /**

@@ -123,7 +123,7 @@ public final class HostRecord {
         return namespace()
                 .filter(cookie -> !cookie.equals(here()))
                 .filter(_ -> pins.links().values().stream().anyMatch(HostRecord::isAttached))
-                .map(cookie -> "is attached in another network namespace: enter that one ("
+                .map(cookie -> "is attached in another network namespace: enter that namespace ("
                         + DataPathLocations.namespace(cookie).orElse("nsenter --net") + ")");
     }
 

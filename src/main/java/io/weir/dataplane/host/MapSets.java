@@ -79,7 +79,7 @@ public final class MapSets {
         try {
             OwnFiles.directory(making, PERMISSIONS);
         } catch (IOException failed) {
-            throw new DataplaneException("cannot make " + making + ": " + failed.getMessage(), 0, failed);
+            throw new DataplaneException("cannot create " + making + ": " + failed.getMessage(), 0, failed);
         }
         maps.forEach((name, map) -> map.pin(making.resolve(name)));
     }

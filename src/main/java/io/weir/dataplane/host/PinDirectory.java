@@ -62,12 +62,12 @@ public final class PinDirectory {
             }
         } catch (AccessDeniedException denied) {
             throw new DataplaneException(
-                    "this user may not make " + denied.getMessage() + ": let root make " + root
+                    "this user may not create " + denied.getMessage() + ": as root, create " + root
                             + " and give it to this user (chown), or run weir as root",
                     0,
                     denied);
         } catch (IOException failed) {
-            throw new DataplaneException("cannot make the pin path " + root + ": " + failed.getMessage(), 0, failed);
+            throw new DataplaneException("cannot create the pin path " + root + ": " + failed.getMessage(), 0, failed);
         }
     }
 
@@ -103,7 +103,7 @@ public final class PinDirectory {
             // Ignore names with a dot: only the kernel can create them (maps.debug and progs.debug).
             if (!ours && !name.contains(".")) {
                 throw new DataplaneException(
-                        "the pin path " + root + " holds '" + name + "', which is not ours: set another :pin-path", 0);
+                        "the pin path " + root + " contains '" + name + "', which is not weir's: set another :pin-path", 0);
             }
         }
     }
@@ -129,7 +129,7 @@ public final class PinDirectory {
         try {
             OwnFiles.directory(mark, "rwx------");
         } catch (IOException failed) {
-            throw new DataplaneException("cannot make " + mark + ": " + failed.getMessage(), 0, failed);
+            throw new DataplaneException("cannot create " + mark + ": " + failed.getMessage(), 0, failed);
         }
     }
 

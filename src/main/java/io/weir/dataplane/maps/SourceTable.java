@@ -96,8 +96,8 @@ public final class SourceTable {
                 .filter(number -> !taken.contains(number))
                 .findFirst()
                 .orElseThrow(() -> new DataplaneException(
-                        "there is no room for the source address " + address + ": " + taken.size()
-                                + " others are in use; list fewer, or wait until their connections have ended",
+                        "cannot add the source address " + address + ": " + taken.size()
+                                + " others fill the table; configure fewer source addresses, or wait until their connections have ended",
                         0));
     }
 

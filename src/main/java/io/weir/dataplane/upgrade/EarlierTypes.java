@@ -39,8 +39,8 @@ final class EarlierTypes {
                 throw refused;
             }
             throw new DataplaneException(
-                    "the flows of another version are under the pin path, and reading its maps takes CAP_SYS_ADMIN: start"
-                            + " this version once with it (as root), or end all connections (weir detach)",
+                    "the pin path contains the flows of another version, and reading them requires CAP_SYS_ADMIN: start"
+                            + " this version once as root, or end all connections (weir detach)",
                     Errno.EPERM,
                     refused);
         }

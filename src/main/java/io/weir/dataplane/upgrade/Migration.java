@@ -237,7 +237,7 @@ final class Migration {
 
     String summary() {
         return Plural.of(moved, "flow was", "flows were") + " copied"
-                + (lost == 0 ? "" : ", " + lost + " found no room: raise :max-connections")
+                + (lost == 0 ? "" : ", " + lost + " did not fit: raise :max-connections")
                 + (incompatible.isEmpty() ? "" : "; not copied: " + String.join(", ", incompatible));
     }
 }

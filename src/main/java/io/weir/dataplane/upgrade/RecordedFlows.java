@@ -46,7 +46,7 @@ final class RecordedFlows implements EarlierFlows {
         Layout there = source.isOwnAbi() ? FlowAbi.Flow.LAYOUT : EarlierTypes.named(table, FlowAbi.Flow.LAYOUT.name());
         if (!isKnown(there) || table.valueSize() != FlowAbi.FlowBucket.LAYOUT.size()) {
             throw new DataplaneException(
-                    "the flows under the pin path belong to a later version, whose records this one does not know:"
+                    "the flows under the pin path belong to a later version, whose format this version cannot read:"
                             + " start that version, or end all connections (weir detach)",
                     0);
         }

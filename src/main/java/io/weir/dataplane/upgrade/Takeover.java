@@ -167,7 +167,7 @@ public final class Takeover implements AutoCloseable {
         long flows = Migration.flows(source);
         if (flows > room) {
             throw new DataplaneException(
-                    flows + " flows are established, more than :max-connections " + room + " has room for: set it to "
+                    flows + " flows are established, but :max-connections is " + room + ": set it to "
                             + flows + " or more, or wait until enough have ended",
                     0);
         }
@@ -254,7 +254,7 @@ public final class Takeover implements AutoCloseable {
     /** Returns a log line that says which maps were reused, how many flows were copied, and the memory use. */
     String summary(Set<String> adopted) {
         String done = adopted.isEmpty() && migrations.isEmpty()
-                ? "made new maps"
+                ? "created new maps"
                 : "adopted " + Plural.of(adopted.size(), "map");
         StringBuilder text = new StringBuilder(done);
         migrations.forEach(migration -> text.append("; ").append(migration.summary()));

@@ -40,7 +40,7 @@ class ModeChoiceTest {
     void auto_mode_chooses_tc_for_the_loopback_interface() {
         assertThat(ModeChoice.of(link(NetworkInterfaces.ARPHRD_LOOPBACK, "", ""), XdpMode.AUTO, false))
                 .satisfies(chosen -> assertThat(chosen.mode()).isEqualTo(XdpMode.TC))
-                .satisfies(chosen -> assertThat(chosen.why()).contains("no card of its own: loopback"));
+                .satisfies(chosen -> assertThat(chosen.why()).contains("not a physical NIC: loopback"));
     }
 
     /** An empty bond gets TC, because with XDP attached the kernel would refuse new members that lack XDP support. */
