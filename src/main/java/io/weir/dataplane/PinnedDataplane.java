@@ -69,7 +69,7 @@ public final class PinnedDataplane implements AutoCloseable {
         HostRecord record = new HostRecord(pins.root());
         TcHook tc = new TcHook(pins, record, TcHook.Kind.ofKernel());
         return KernelErrors.translate(
-                () -> tables.read(record.elsewhere(pins).isPresent() ? Map.of() : Attachments.look(pins, tc)));
+                () -> tables.read(record.elsewhere(pins).isPresent() ? Map.of() : Attachments.attachedHooks(pins, tc)));
     }
 
     /** If the data path is attached in another network namespace, returns a message that explains how to enter it. */

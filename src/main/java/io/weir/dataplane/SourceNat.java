@@ -170,9 +170,9 @@ final class SourceNat {
     /** Chooses source ports for NAT that the kernel never assigns to this host's own connections. */
     private void choosePorts() {
         PortRange local = Sysctls.localPorts();
-        int left = PORTS - (local.last() - Math.max(local.first(), FIRST_PORT) + 1);
-        if (left >= FEWEST_PORTS) {
-            tables.settings().writeSourcePorts(FIRST_PORT + (local.last() + 1 - FIRST_PORT) % PORTS, left);
+        int freePorts = PORTS - (local.last() - Math.max(local.first(), FIRST_PORT) + 1);
+        if (freePorts >= FEWEST_PORTS) {
+            tables.settings().writeSourcePorts(FIRST_PORT + (local.last() + 1 - FIRST_PORT) % PORTS, freePorts);
             sysctls.releasePorts().forEach(change -> LOG.info("{}", change));
         } else {
             sysctls.reservePorts(RESERVED).forEach(change -> LOG.info("{}", change));
@@ -180,9 +180,9 @@ final class SourceNat {
         }
     }
 
-    private void route(Map<Integer, Endpoint> some) {
+    private void route(Map<Integer, Endpoint> indexedTargets) {
         try (RoutesToTargets routes = new RoutesToTargets()) {
-            some.forEach((index, target) -> {
+            indexedTargets.forEach((index, target) -> {
                 Optional<RoutesToTargets.Route> route = routes.to(target);
                 route.ifPresent(known -> ownSources.put(index, known.source()));
                 tables.targets()

@@ -39,7 +39,7 @@ public final class AbiCheck {
      */
     static List<String> differences(Btf types) {
         return describe(types).entrySet().stream()
-                .filter(there -> !there.getValue().equals(DESCRIPTIONS.get(there.getKey())))
+                .filter(type -> !type.getValue().equals(DESCRIPTIONS.get(type.getKey())))
                 .map(Map.Entry::getKey)
                 .toList();
     }

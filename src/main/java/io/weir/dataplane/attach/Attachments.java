@@ -90,7 +90,7 @@ public final class Attachments {
 
     public Map<String, Image.Hook> read() {
         followRenames();
-        Map<String, Image.Hook> hooks = look(pins, tc);
+        Map<String, Image.Hook> hooks = attachedHooks(pins, tc);
         hooks.forEach((name, hook) -> owned.note(name, hook.interfaceIndex()));
         status.found(hooks);
         requests.keySet().retainAll(hooks.keySet());
@@ -103,7 +103,7 @@ public final class Attachments {
     }
 
     /** Reads the attached hooks by interface name. Unlike {@link #read}, this changes no pin and no file. */
-    public static Map<String, Image.Hook> look(PinDirectory pins, TcHook tc) {
+    public static Map<String, Image.Hook> attachedHooks(PinDirectory pins, TcHook tc) {
         Set<String> names = new TreeSet<>(tc.unpinned());
         pins.links().keySet().forEach(link -> names.add(link.interfaceName()));
         Map<String, Image.Hook> hooks = new TreeMap<>();

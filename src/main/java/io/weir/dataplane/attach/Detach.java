@@ -38,7 +38,7 @@ public final class Detach {
     public static List<String> everythingUnder(Path pinPath, TcHook.Kind kind) {
         PinDirectory pins = new PinDirectory(pinPath);
         HostRecord record = new HostRecord(pinPath);
-        OwnedInterfaces held = new OwnedInterfaces(record);
+        OwnedInterfaces owned = new OwnedInterfaces(record);
         List<String> done = new ArrayList<>();
         return KernelErrors.translate(() -> {
             if (pins.exists()) {
@@ -50,14 +50,14 @@ public final class Detach {
                 pins.links().forEach((name, pin) -> done.add(detachLink(name, pin)));
             }
             if (kind == TcHook.Kind.FILTER) {
-                held.present().forEach((name, index) -> detachFilters(name, index, done));
+                owned.present().forEach((name, index) -> detachFilters(name, index, done));
             }
             removeClsact(record, done);
             done.addAll(DelayInterfaces.remove(record));
             pins.removeAll().forEach(directory -> done.add("removed " + directory));
             done.addAll(new Sysctls(record).restore());
             releaseNextHops(record, done);
-            held.releaseAll();
+            owned.releaseAll();
             record.close();
             return done;
         });
@@ -70,8 +70,7 @@ public final class Detach {
     private static void releaseNextHops(HostRecord record, List<String> done) {
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;
         if (released > 0) {
-            done.add("released " + Plural.of(released, "neighbour", "neighbours")
-                    + " that the kernel kept resolved");
+            done.add("released " + Plural.of(released, "neighbour", "neighbours") + " that the kernel kept resolved");
         }
     }
 
@@ -93,12 +92,12 @@ public final class Detach {
     private static void removeClsact(HostRecord record, List<String> done) {
         for (HostRecord.Entry note : record.entries(HostRecord.CLSACT)) {
             NetworkInterfaces.index(note.subject()).ifPresent(index -> {
-                boolean bare = Stream.of(TcDirection.values()).allMatch(side -> TcFilter.hasNone(index, side));
-                if (bare) {
+                boolean hasNoFilters = Stream.of(TcDirection.values()).allMatch(side -> TcFilter.hasNone(index, side));
+                if (hasNoFilters) {
                     TcFilter.destroyClsact(index);
                 }
                 done.add(
-                        bare
+                        hasNoFilters
                                 ? "removed clsact from " + note.subject()
                                 : "left clsact on " + note.subject() + ": other programs have filters there");
             });

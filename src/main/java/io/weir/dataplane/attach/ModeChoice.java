@@ -71,9 +71,9 @@ public final class ModeChoice {
         if (mode == XdpMode.GENERIC) {
             return BpfObjects.XDP_GENERIC;
         }
-        boolean isWire = link.isKind("bond")
+        boolean isPhysical = link.isKind("bond")
                 || link.bus().filter(bus -> !SHARED.contains(bus)).isPresent();
-        return isWire ? BpfObjects.XDP : BpfObjects.XDP_LOCAL;
+        return isPhysical ? BpfObjects.XDP : BpfObjects.XDP_LOCAL;
     }
 
     /** Lists the XDP programs needed for these interfaces. Ignores interfaces that do not exist. */

@@ -126,9 +126,9 @@ public final class TcHook {
 
     private void attachFilter(String name, int index, TcDirection direction, BpfProgram program) {
         HostRecord.Entry note = new HostRecord.Entry(HostRecord.CLSACT, name, "");
-        boolean noted = record.has(HostRecord.CLSACT, name);
+        boolean isRecorded = record.has(HostRecord.CLSACT, name);
         record.add(List.of(note));
-        if (!TcFilter.createClsact(index) && !noted) {
+        if (!TcFilter.createClsact(index) && !isRecorded) {
             record.remove(note);
         }
         filter(index, direction).attach(program);

@@ -39,7 +39,7 @@ public final class FlowTable {
 
     private final Function<String, BpfMap> maps;
     private final Jiffies jiffies;
-    private final boolean counting;
+    private final boolean countsTraffic;
     private final Optional<BpfMap> marks;
 
     /**
@@ -50,7 +50,7 @@ public final class FlowTable {
     public FlowTable(Function<String, BpfMap> maps, SettingsTable settings, Optional<BpfMap> marks) {
         this.maps = maps;
         this.jiffies = settings.jiffies();
-        this.counting = settings.parameters(jiffies).totals();
+        this.countsTraffic = settings.parameters(jiffies).totals();
         this.marks = marks;
     }
 
@@ -148,7 +148,7 @@ public final class FlowTable {
     private final class Reader implements AutoCloseable {
         private final Arena arena = Arena.ofConfined();
         private final Optional<FlowTotals> totals =
-                counting ? Optional.of(new FlowTotals(maps.apply(MapShape.TOTALS), arena)) : Optional.empty();
+                countsTraffic ? Optional.of(new FlowTotals(maps.apply(MapShape.TOTALS), arena)) : Optional.empty();
         private final Optional<RouteMarks> routes =
                 marks.map(map -> new RouteMarks(map, maps.apply(MapShape.SNI_ROUTES), arena));
         private final long now = Counters.jiffies(maps.apply(MapShape.EXPIRY));

@@ -28,7 +28,7 @@ public final class HalfOpenTargets {
     private final LongSupplier nanos;
     private Map<Place, Long> flows = Map.of();
     private long readAt;
-    private long took;
+    private long lastReadNanos;
 
     public HalfOpenTargets(BpfMap table, Counters counters) {
         this(table, counters, System::nanoTime);
@@ -59,12 +59,12 @@ public final class HalfOpenTargets {
         }
         long now = nanos.getAsLong();
         if (now - readAt >= FRESH_NANOS) {
-            if (now - readAt < PAUSE * took) {
+            if (now - readAt < PAUSE * lastReadNanos) {
                 return on(target);
             }
             flows = read();
             readAt = nanos.getAsLong();
-            took = readAt - now;
+            lastReadNanos = readAt - now;
         }
         return flows.getOrDefault(new Place(proxy, target), 0L);
     }

@@ -83,8 +83,8 @@ public final class KernelInspection implements Inspection, AutoCloseable {
     private Prediction prediction(Question question, MemorySegment answer) {
         FlowEndpoints ends = new FlowEndpoints(answer);
         Optional<Reason> reason = ends.reason(DiagnosisAbi.Question.REASON);
-        int named = DiagnosisAbi.Question.NAMED.getInt(answer);
-        int leaves = DiagnosisAbi.Question.HOP_INTERFACE.getInt(answer);
+        int nameMatch = DiagnosisAbi.Question.NAMED.getInt(answer);
+        int egressInterface = DiagnosisAbi.Question.HOP_INTERFACE.getInt(answer);
         return new Prediction(
                 ends.proxy(),
                 ends.target(),
@@ -94,7 +94,7 @@ public final class KernelInspection implements Inspection, AutoCloseable {
                                 || why == Reason.NO_ROUTE
                                 || why == Reason.FORWARDING_OFF)
                         .isPresent(),
-                named == 0 ? Optional.empty() : named == 1 ? question.serverName() : question.wildcard(),
+                nameMatch == 0 ? Optional.empty() : nameMatch == 1 ? question.serverName() : question.wildcard(),
                 Prediction.Choice.values()[DiagnosisAbi.Question.CHOICE.getInt(answer)],
                 question.clientPort().isPresent()
                         ? Map.of()
@@ -103,7 +103,7 @@ public final class KernelInspection implements Inspection, AutoCloseable {
                                 DiagnosisAbi.Question.GROUP_SIZE.getInt(answer)),
                 Optional.of(ends.peer(DiagnosisAbi.Question.SOURCE, DiagnosisAbi.Question.SOURCE_PORT, ends.family()))
                         .filter(source -> !source.address().isUnspecified()),
-                Optional.of(leaves)
+                Optional.of(egressInterface)
                         .filter(index -> index != 0)
                         .map(index -> new Prediction.Hop(
                                 Addresses.read(

@@ -114,7 +114,7 @@ final class KernelTrace implements Inspection.Trace {
         int hook = Trace.HOOK.getInt(record);
         // Two cases also count as forwarded: the data path replaced the packet with a response, or it passed the packet
         // at egress, after which the kernel sends it.
-        Reason.Verdict plain = verdict == DiagnosisAbi.TRACE_DROPPED
+        Reason.Verdict defaultVerdict = verdict == DiagnosisAbi.TRACE_DROPPED
                 ? Reason.Verdict.DROPPED
                 : verdict == DiagnosisAbi.TRACE_SENT || hook == DiagnosisAbi.TRACE_EGRESS
                         ? Reason.Verdict.FORWARDED
@@ -131,7 +131,7 @@ final class KernelTrace implements Inspection.Trace {
                 reason.map(Reason::verdict)
                         .filter(named -> named != Reason.Verdict.FORWARDED
                                 && (named != Reason.Verdict.PASSED_REWRITTEN || verdict != DiagnosisAbi.TRACE_SENT))
-                        .orElse(plain)
+                        .orElse(defaultVerdict)
                         .text(),
                 reason.map(Reason::text),
                 frame(record, Trace.IN, Trace.LENGTH_IN),

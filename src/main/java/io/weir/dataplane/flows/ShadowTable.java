@@ -129,13 +129,13 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     @Override
     public void handOver(NodeId from, NodeId to, List<FlowRecord> flows) {
         OptionalInt owner = owners.known(from);
-        OptionalInt heir = owners.number(to);
-        if (owner.isEmpty() || heir.isEmpty()) {
+        OptionalInt newOwner = owners.number(to);
+        if (owner.isEmpty() || newOwner.isEmpty()) {
             return; // The flows stay assigned to the old peer until the next full synchronization with that peer.
         }
         commands.runAll(flows, (flow, command) -> {
             codec.write(command, FlowCommandAbi.ORDER_TURN, owner.getAsInt(), flow, sources);
-            FlowCommandAbi.FlowOrder.HEIR.set(command, heir.getAsInt());
+            FlowCommandAbi.FlowOrder.HEIR.set(command, newOwner.getAsInt());
         });
     }
 
@@ -186,9 +186,9 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         return NodeAbi.Settings.MAX_FLOWS.get(objects.map(MapShape.SETTINGS).get(0));
     }
 
-    private long walk(int work, NodeId owner, Predicate<FlowRecord> which) {
+    private long walk(int work, NodeId owner, Predicate<FlowRecord> filter) {
         OptionalInt number = owners.known(owner);
-        return number.isEmpty() ? 0 : walk(work, Set.of(number.getAsInt()), which);
+        return number.isEmpty() ? 0 : walk(work, Set.of(number.getAsInt()), filter);
     }
 
     /**
@@ -196,7 +196,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
      *
      * @return the number of flows that were changed
      */
-    private long walk(int work, Set<Integer> numbers, Predicate<FlowRecord> which) {
+    private long walk(int work, Set<Integer> numbers, Predicate<FlowRecord> filter) {
         long now = commands.now();
         IntFunction<IpAddress> addresses = SourceTable.reader(objects::map);
         long[] done = {0};
@@ -207,7 +207,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
             if (stored.state() == FlowState.SHADOWED && numbers.contains(stored.owner())) {
 
                 FlowRecord flow = codec.flow(stored, now, addresses);
-                if (which.test(flow)) {
+                if (filter.test(flow)) {
                     batch.add(Map.entry(flow, stored.owner()));
                 }
             }

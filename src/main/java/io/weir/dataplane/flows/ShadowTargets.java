@@ -56,7 +56,7 @@ public final class ShadowTargets implements AutoCloseable {
         }
         if (idle.isPresent() && nanos.getAsLong() - walked < FRESH_NANOS) {
             return targets.at(target)
-                    .map(ShadowTargets::zoneless)
+                    .map(ShadowTargets::withoutZone)
                     .filter(endpoint -> !idle.get().contains(endpoint))
                     .isPresent();
         }
@@ -67,14 +67,14 @@ public final class ShadowTargets implements AutoCloseable {
         return true;
     }
 
-    private static Endpoint zoneless(Endpoint target) {
+    private static Endpoint withoutZone(Endpoint target) {
         return new Endpoint(target.address(), Optional.empty(), target.port());
     }
 
     private void walk() {
         Set<Endpoint> unused = new HashSet<>();
         try {
-            targets.read().values().forEach(endpoint -> unused.add(zoneless(endpoint)));
+            targets.read().values().forEach(endpoint -> unused.add(withoutZone(endpoint)));
             FlowTable.walkRecords(maps.apply(MapShape.FLOWS), stored -> {
                 if (stored.state() == FlowState.SHADOWED) {
                     Flow.Peer target = stored.target();

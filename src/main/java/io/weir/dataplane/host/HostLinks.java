@@ -59,9 +59,9 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
 
     /** Returns the interface's bits of {@code enum link_flag}. */
     public int flags(NetworkLink link) {
-        XdpFeatures can = features.getOrDefault(link.index(), XdpFeatures.NONE);
-        return (can.takesFrames() ? NodeAbi.LINK_REDIRECT : 0)
-                | (can.takesScattered() ? NodeAbi.LINK_SCATTERED : 0)
+        XdpFeatures supported = features.getOrDefault(link.index(), XdpFeatures.NONE);
+        return (supported.takesFrames() ? NodeAbi.LINK_REDIRECT : 0)
+                | (supported.takesScattered() ? NodeAbi.LINK_SCATTERED : 0)
                 | (isStacked(link) ? NodeAbi.LINK_STACKED : 0)
                 | (link.isStandby() ? NodeAbi.LINK_STANDBY : 0)
                 | (untagging.contains(link.index()) ? NodeAbi.LINK_UNTAGS : 0);

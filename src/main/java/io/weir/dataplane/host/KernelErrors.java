@@ -31,8 +31,9 @@ public final class KernelErrors {
         return translate(KernelRequirements.ofThisHost(), refused);
     }
 
-    static DataplaneException translate(KernelRequirements needs, KernelException refused) {
-        return needs.unmet(refused)
+    static DataplaneException translate(KernelRequirements requirements, KernelException refused) {
+        return requirements
+                .unmet(refused)
                 .map(unmet -> new DataplaneException(unmet + "; " + refused.getMessage(), Errno.EOPNOTSUPP, refused))
                 .orElseGet(() -> {
                     String advice = refused.category() == Errno.Category.NO_MEMORY ? "; lower :max-connections" : "";

@@ -58,7 +58,7 @@ public final class MapSets {
     public List<Path> others() {
         Optional<Path> own = own();
         return sets().stream()
-                .filter(set -> !ends(set, MAKING) && !ends(set, OLD))
+                .filter(set -> !isInStage(set, MAKING) && !isInStage(set, OLD))
                 .filter(set -> !set.equals(own.orElse(root)))
                 .toList();
     }
@@ -70,18 +70,20 @@ public final class MapSets {
 
     /** Removes the directories of maps that are incomplete ({@code _making}) or no longer used ({@code _old}). */
     public void tidy() {
-        sets().stream().filter(set -> ends(set, MAKING) || ends(set, OLD)).forEach(PinDirectory::removeDirectory);
+        sets().stream()
+                .filter(set -> isInStage(set, MAKING) || isInStage(set, OLD))
+                .forEach(PinDirectory::removeDirectory);
     }
 
     /** Pins new maps in a directory whose name marks them as incomplete. */
     public void make(Map<String, BpfMap> maps) {
-        Path making = active().resolveSibling(AbiCheck.hash() + MAKING);
+        Path unfinished = active().resolveSibling(AbiCheck.hash() + MAKING);
         try {
-            OwnFiles.directory(making, PERMISSIONS);
+            OwnFiles.directory(unfinished, PERMISSIONS);
         } catch (IOException failed) {
-            throw new DataplaneException("cannot create " + making + ": " + failed.getMessage(), 0, failed);
+            throw new DataplaneException("cannot create " + unfinished + ": " + failed.getMessage(), 0, failed);
         }
-        maps.forEach((name, map) -> map.pin(making.resolve(name)));
+        maps.forEach((name, map) -> map.pin(unfinished.resolve(name)));
     }
 
     /** Pins the maps that the active directory does not contain yet. */
@@ -154,11 +156,11 @@ public final class MapSets {
     private List<Path> sets() {
         List<Path> sets = new ArrayList<>(
                 PinDirectory.children(root).stream().filter(MapSets::isSet).toList());
-        sets.sort((one, other) -> Boolean.compare(ends(one, NEXT), ends(other, NEXT)));
+        sets.sort((one, other) -> Boolean.compare(isInStage(one, NEXT), isInStage(other, NEXT)));
         return sets;
     }
 
-    private static boolean ends(Path set, String stage) {
+    private static boolean isInStage(Path set, String stage) {
         return PinDirectory.name(set).endsWith(stage);
     }
 

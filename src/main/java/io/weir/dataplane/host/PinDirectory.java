@@ -86,8 +86,8 @@ public final class PinDirectory {
         }
         try {
             OwnFiles.require(root);
-        } catch (IOException theirs) {
-            throw new DataplaneException("cannot use the pin path: " + theirs.getMessage(), 0, theirs);
+        } catch (IOException unsafe) {
+            throw new DataplaneException("cannot use the pin path: " + unsafe.getMessage(), 0, unsafe);
         }
     }
 
@@ -103,7 +103,8 @@ public final class PinDirectory {
             // Ignore names with a dot: only the kernel can create them (maps.debug and progs.debug).
             if (!ours && !name.contains(".")) {
                 throw new DataplaneException(
-                        "the pin path " + root + " contains '" + name + "', which is not weir's: set another :pin-path", 0);
+                        "the pin path " + root + " contains '" + name + "', which is not weir's: set another :pin-path",
+                        0);
             }
         }
     }
@@ -197,20 +198,20 @@ public final class PinDirectory {
         }
         try (BpfLink pinned = BpfLink.open(link)) {
             pinned.detach();
-        } catch (KernelException gone) {
-            if (gone.errno() != Errno.ENOLINK) {
-                throw gone;
+        } catch (KernelException failed) {
+            if (failed.errno() != Errno.ENOLINK) {
+                throw failed;
             }
         }
         remove(link);
     }
 
     /** Renames a pin, replacing any pin that already has the new name. */
-    public static void rename(Path pin, Path now) {
+    public static void rename(Path pin, Path renamed) {
         try {
-            Files.move(pin, now, StandardCopyOption.ATOMIC_MOVE);
+            Files.move(pin, renamed, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
-            throw new DataplaneException("cannot rename " + pin + " to " + name(now) + ": " + e.getMessage(), 0, e);
+            throw new DataplaneException("cannot rename " + pin + " to " + name(renamed) + ": " + e.getMessage(), 0, e);
         }
     }
 
@@ -228,8 +229,8 @@ public final class PinDirectory {
 
     /** Explains a permission error. Usually root created the directory, and Weir now runs as a service user. */
     private static String notReadable(Path directory) {
-        boolean isPart = MapSets.isSet(directory) || name(directory).equals(LINKS);
-        Path dataPath = isPart ? directory.resolve("..").normalize() : directory;
+        boolean isSubdirectory = MapSets.isSet(directory) || name(directory).equals(LINKS);
+        Path dataPath = isSubdirectory ? directory.resolve("..").normalize() : directory;
         return "this user may not read " + directory
                 + ", because another user created the data path: as root, run 'chown -R "
                 + System.getProperty("user.name") + " " + dataPath + "', which does not interrupt connections";

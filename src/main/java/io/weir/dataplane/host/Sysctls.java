@@ -58,13 +58,13 @@ public final class Sysctls {
             return List.of();
         }
         return HostLock.holding(() -> {
-            String one = "ipv6/conf/" + interfaceName + "/forwarding";
+            String interfacePath = "ipv6/conf/" + interfaceName + "/forwarding";
             boolean forwards = read(ALL_IPV6).equals("1");
             if (forwards && record.others().stream().noneMatch(other -> other.has(KIND, ALL_IPV6))) {
-                return setWhileLocked(List.of(one));
+                return setWhileLocked(List.of(interfacePath));
             }
             record.add(forwards ? inherited() : ipv6Interfaces());
-            return setWhileLocked(List.of(ALL_IPV6, one));
+            return setWhileLocked(List.of(ALL_IPV6, interfacePath));
         });
     }
 
@@ -196,12 +196,12 @@ public final class Sysctls {
         return restore(_ -> true);
     }
 
-    private List<String> restore(Predicate<HostRecord.Entry> which) {
+    private List<String> restore(Predicate<HostRecord.Entry> filter) {
         return HostLock.holding(() -> {
             List<String> done = new ArrayList<>();
             List<HostRecord> others = record.others();
             for (HostRecord.Entry entry :
-                    record.entries(KIND).stream().filter(which).toList()) {
+                    record.entries(KIND).stream().filter(filter).toList()) {
                 // Skip a sysctl that already has its old value, or whose interface was deleted.
                 if (Files.exists(ROOT.resolve(entry.subject()))
                         && !read(entry.subject()).equals(entry.before())) {

@@ -102,7 +102,7 @@ public final class BpfObjects implements AutoCloseable {
             existing.forEach((name, map) -> objects.maps.put(name, map.duplicate()));
             files.elf().keySet().stream()
                     .filter(object -> !object.equals(HELLO_OBJECT))
-                    .forEach(objects::makeMaps);
+                    .forEach(objects::createMaps);
             objects.alwaysNeeded().forEach(objects::preload);
             return objects;
         } catch (RuntimeException failed) {
@@ -189,7 +189,7 @@ public final class BpfObjects implements AutoCloseable {
                     .filter(candidate -> programs(candidate).contains(name))
                     .findFirst()
                     .orElseThrow(() -> new IllegalArgumentException("there is no program " + name));
-            makeMaps(object);
+            createMaps(object);
             return new Verification(() -> load(
                     object, Optional.of(name), loaded -> loaded.program(name).loaded()));
         });
@@ -210,7 +210,7 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /** Creates any missing maps of a BPF object. The object's programs are loaded later. */
-    private void makeMaps(String object) {
+    private void createMaps(String object) {
         List<Btf.MapDeclaration> declared = declarations.computeIfAbsent(object, _ -> {
             Btf types = Btf.ofObject(Objects.requireNonNull(files.elf().get(object)));
             AbiCheck.require(object, types);
@@ -232,20 +232,20 @@ public final class BpfObjects implements AutoCloseable {
      * Loads a BPF object with at most one of its programs. {@code take} extracts the handles that the caller needs,
      * before the object is closed.
      */
-    private <T> T load(String name, Optional<String> wanted, Function<BpfObject, T> take) {
+    private <T> T load(String name, Optional<String> wanted, Function<BpfObject, T> extract) {
         byte[] elf = Objects.requireNonNull(files.elf().get(name));
         try {
-            return load(name, elf, wanted, take);
+            return load(name, elf, wanted, extract);
         } catch (KernelException refused) {
             if (refused.errno() != Errno.EINVAL || !name.equals(XDP_OBJECT)) {
                 throw refused;
             }
             // Kernels before 5.18 refuse the flag for multi-buffer XDP, so retry without the flag.
-            return load(name, BpfObject.withoutFragments(elf), wanted, take);
+            return load(name, BpfObject.withoutFragments(elf), wanted, extract);
         }
     }
 
-    private <T> T load(String name, byte[] elf, Optional<String> wanted, Function<BpfObject, T> take) {
+    private <T> T load(String name, byte[] elf, Optional<String> wanted, Function<BpfObject, T> extract) {
         try (BpfObject object = BpfObject.open(name, elf)) {
             for (Btf.MapDeclaration declared : Objects.requireNonNull(declarations.get(name))) {
                 ObjectMap map = object.map(declared.name());
@@ -258,7 +258,7 @@ public final class BpfObjects implements AutoCloseable {
             }
             programs(name).forEach(program -> object.program(program).autoload(wanted.equals(Optional.of(program))));
             object.load();
-            return take.apply(object);
+            return extract.apply(object);
         }
     }
 

@@ -116,8 +116,8 @@ public final class ConfigTables implements AutoCloseable {
         return sources;
     }
 
-    private Set<Integer> usedSources(Set<Integer> ofFlows) {
-        Set<Integer> used = new HashSet<>(ofFlows);
+    private Set<Integer> usedSources(Set<Integer> usedByFlows) {
+        Set<Integer> used = new HashSet<>(usedByFlows);
         used.addAll(services.sourceNumbers());
         used.addAll(targets.sourceNumbers());
         return used;
@@ -162,7 +162,7 @@ public final class ConfigTables implements AutoCloseable {
             case Write.PutService put -> {
                 settings.addToVipFilter(put.key().address());
                 access.put(put.service().options().access());
-                proxies.put(put.service().proxy(), put.service().options().ofFlows());
+                proxies.put(put.service().proxy(), put.service().options().proxyOptions());
                 services.put(put.key(), put.service());
                 mayHaveUnused = true;
             }

@@ -212,7 +212,7 @@ public final class Counters implements DataPathCounts {
                 long open = Math.max(0, sum(pairs, value, ConnectionCounts.OPEN, 0));
                 traffic.put(place, new Traffic(open, Traffic.NONE.forward(), Traffic.NONE.reverse()));
                 for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-                    add(traffic, place, ConnectionCounts.TRAFFIC.slice(ofCpu(pairs, value, cpu), 0));
+                    add(traffic, place, ConnectionCounts.TRAFFIC.slice(cpuSlice(pairs, value, cpu), 0));
                 }
             }
         });
@@ -224,7 +224,7 @@ public final class Counters implements DataPathCounts {
                 key.set(JAVA_INT, 0, index);
                 targets.lookup(key, value);
                 for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-                    addSlots(traffic, index, ofCpu(targets, value, cpu));
+                    addSlots(traffic, index, cpuSlice(targets, value, cpu));
                 }
             }
         }
@@ -241,9 +241,9 @@ public final class Counters implements DataPathCounts {
     }
 
     private static void add(Map<Place, Traffic> traffic, Place place, MemorySegment totals) {
-        Traffic more =
+        Traffic added =
                 new Traffic(0, volume(totals, FlowAbi.DIRECTION_FORWARD), volume(totals, FlowAbi.DIRECTION_REPLY));
-        traffic.put(place, more.plus(traffic.getOrDefault(place, Traffic.NONE)));
+        traffic.put(place, added.plus(traffic.getOrDefault(place, Traffic.NONE)));
     }
 
     private static Volume volume(MemorySegment totals, int direction) {
@@ -288,11 +288,11 @@ public final class Counters implements DataPathCounts {
         BpfMap map = maps.apply(MapShape.HELLO_COUNTS);
         HelloOutcome[] outcomes = HelloOutcome.values();
         map.forEach((key, value) -> {
-            Map<HelloOutcome, Long> ofProxy = new EnumMap<>(HelloOutcome.class);
+            Map<HelloOutcome, Long> proxyCounts = new EnumMap<>(HelloOutcome.class);
             for (int i = 0; i < outcomes.length; i++) {
-                ofProxy.put(outcomes[i], sum(map, value, ServiceAbi.HelloCounts.OUTCOMES, i));
+                proxyCounts.put(outcomes[i], sum(map, value, ServiceAbi.HelloCounts.OUTCOMES, i));
             }
-            counts.put(key.get(JAVA_INT, 0), ofProxy);
+            counts.put(key.get(JAVA_INT, 0), proxyCounts);
         });
         return counts;
     }
@@ -353,12 +353,12 @@ public final class Counters implements DataPathCounts {
     static long sum(BpfMap map, MemorySegment value, Field field, int index) {
         long sum = 0;
         for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-            sum += field.get(ofCpu(map, value, cpu), index);
+            sum += field.get(cpuSlice(map, value, cpu), index);
         }
         return sum;
     }
 
-    private static MemorySegment ofCpu(BpfMap map, MemorySegment value, int cpu) {
+    private static MemorySegment cpuSlice(BpfMap map, MemorySegment value, int cpu) {
         return value.asSlice((long) cpu * map.cpuStride(), map.cpuStride());
     }
 

@@ -35,26 +35,26 @@ final class MemberLists implements AutoCloseable {
         if (slice.size() < LEAST) {
             return;
         }
-        BitSet taking = new BitSet();
+        BitSet accepting = new BitSet();
         int[] slots = contents.toArray();
         int[] counts = new int[Arrays.stream(slots).max().orElse(0) + 1];
         for (int target : slots) {
-            taking.set(target);
+            accepting.set(target);
             counts[target]++;
         }
         int[] listed = IntStream.concat(
-                        taking.stream(), contents.staying().stream().mapToInt(Integer::intValue))
+                        accepting.stream(), contents.staying().stream().mapToInt(Integer::intValue))
                 .toArray();
-        boolean fits = listed.length <= room(slice);
+        boolean fits = listed.length <= capacity(slice);
         short[] list = new short[fits ? 2 + listed.length : 2];
-        list[0] = (short) (fits ? taking.cardinality() : UNLISTED);
+        list[0] = (short) (fits ? accepting.cardinality() : UNLISTED);
         list[1] = (short) (fits ? contents.staying().size() : 0);
         for (int i = 2; i < list.length; i++) {
             list[i] = (short) listed[i - 2];
         }
         members.writeShorts(first(slice), list);
-        if (listed.length + taking.cardinality() <= room(slice)) {
-            members.writeShorts(first(slice) + list.length, weights(taking, counts));
+        if (listed.length + accepting.cardinality() <= capacity(slice)) {
+            members.writeShorts(first(slice) + list.length, weights(accepting, counts));
         }
     }
 
@@ -85,7 +85,7 @@ final class MemberLists implements AutoCloseable {
         return Math.ceilDiv(slice.offset(), SHARE);
     }
 
-    private static int room(Image.Slice slice) {
+    private static int capacity(Image.Slice slice) {
         return (slice.offset() + slice.size()) / SHARE - first(slice) - 2;
     }
 

@@ -3,7 +3,6 @@ package io.weir.dataplane.maps;
 import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.ServiceAbi;
 import io.weir.dataplane.abi.ServiceAbi.RangeKey;
 import io.weir.dataplane.abi.ServiceAbi.Route;
 import io.weir.dataplane.abi.ServiceAbi.RouteKey;
@@ -68,7 +67,7 @@ final class ServiceTable {
             Service.RETRIES.set(value, service.options().retries());
             AccessLists.write(
                     value, Service.ACCESS_LIST, service.options().access().id());
-            ProxyTable.write(Service.OPTIONS.slice(value, 0), service.options().ofFlows());
+            ProxyTable.write(Service.OPTIONS.slice(value, 0), service.options().proxyOptions());
             for (IpAddress source : service.options().sources()) {
                 int half = source.family() == IpAddress.Family.V6 ? 1 : 0;
                 int count = (int) Service.SOURCE_COUNTS.get(value, half);
@@ -95,11 +94,11 @@ final class ServiceTable {
 
     Map<Image.ServiceKey, Image.Service> services() {
         Map<Image.ServiceKey, Image.Service> found = new HashMap<>();
-        IntFunction<IpAddress> named = SourceTable.reader(maps);
-        services.forEach((key, value) -> found.put(key(key, 0), service(value, named)));
+        IntFunction<IpAddress> addressOf = SourceTable.reader(maps);
+        services.forEach((key, value) -> found.put(key(key, 0), service(value, addressOf)));
         ranges.forEach((key, value) -> found.put(
                 key(RangeKey.LISTENER.slice(key, 0), RangeKey.PREFIX_LENGTH.getInt(key) - RANGE_BITS),
-                service(value, named)));
+                service(value, addressOf)));
         return found;
     }
 
@@ -117,7 +116,7 @@ final class ServiceTable {
                 .map(i -> (int) Service.SOURCES.get(value, i));
     }
 
-    private static Image.Service service(MemorySegment value, IntFunction<IpAddress> named) {
+    private static Image.Service service(MemorySegment value, IntFunction<IpAddress> addressOf) {
         boolean hasSources = Service.SOURCES.get(value, 0) + Service.SOURCES.get(value, FAMILY_SOURCES) != 0;
         return new Image.Service(
                 Service.PROXY.getInt(value),
@@ -126,7 +125,10 @@ final class ServiceTable {
                         flags(Service.FLAGS.getInt(value)),
                         Duration.ofMillis(Service.HELLO_TIMEOUT_MS.getInt(value)),
                         hasSources
-                                ? sourceNumbers(value).mapToObj(named).sorted().toList()
+                                ? sourceNumbers(value)
+                                        .mapToObj(addressOf)
+                                        .sorted()
+                                        .toList()
                                 : List.of(),
                         Service.GUE_PORT.getInt(value),
                         Service.RETRIES.getInt(value),
@@ -153,8 +155,7 @@ final class ServiceTable {
     }
 
     static Image.Route route(MemorySegment value) {
-        return new Image.Route(
-                Route.GROUP.getInt(value), (Route.FLAGS.getInt(value) & Flag.PERSISTENT.bit()) != 0);
+        return new Image.Route(Route.GROUP.getInt(value), (Route.FLAGS.getInt(value) & Flag.PERSISTENT.bit()) != 0);
     }
 
     void remove(Image.RouteKey key) {

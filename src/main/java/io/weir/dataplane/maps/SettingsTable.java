@@ -132,8 +132,8 @@ public final class SettingsTable implements AutoCloseable {
                         | (parameters.totals() ? NodeAbi.SETTINGS_TOTALS : 0)
                         | (limits.perSource().isPresent() ? NodeAbi.SETTINGS_LIMIT_SOURCES : 0)
                         | (limits.perTarget().isPresent() ? NodeAbi.SETTINGS_LIMIT_TARGETS : 0)
-                        | (isProven(limits.perSource()) ? NodeAbi.SETTINGS_PROVEN_SOURCES : 0)
-                        | (isProven(limits.perTarget()) ? NodeAbi.SETTINGS_PROVEN_TARGETS : 0)
+                        | (countsHandshakes(limits.perSource()) ? NodeAbi.SETTINGS_PROVEN_SOURCES : 0)
+                        | (countsHandshakes(limits.perTarget()) ? NodeAbi.SETTINGS_PROVEN_TARGETS : 0)
                         | (parameters.hashKey().equals(HashKey.NONE) ? 0 : NodeAbi.SETTINGS_KEYED)
                         | (parameters.guarded().isEmpty() ? 0 : NodeAbi.SETTINGS_PROTECT)
                         | (parameters.retiring().isEmpty() ? 0 : NodeAbi.SETTINGS_RETIRING)
@@ -180,7 +180,7 @@ public final class SettingsTable implements AutoCloseable {
         return NodeAbi.Settings.HASH_KEY.offset() + word * NodeAbi.Settings.HASH_KEY.width();
     }
 
-    private static boolean isProven(Optional<Rate> limit) {
+    private static boolean countsHandshakes(Optional<Rate> limit) {
         return limit.filter(rate -> rate.count() == Rate.Count.HANDSHAKES).isPresent();
     }
 
@@ -191,9 +191,9 @@ public final class SettingsTable implements AutoCloseable {
         });
     }
 
-    private Optional<Rate> rate(Field perSecond, Field burst, boolean proven) {
+    private Optional<Rate> rate(Field perSecond, Field burst, boolean handshakes) {
         return Optional.of(new Rate(
-                (int) read(perSecond), (int) read(burst), proven ? Rate.Count.HANDSHAKES : Rate.Count.ATTEMPTS));
+                (int) read(perSecond), (int) read(burst), handshakes ? Rate.Count.HANDSHAKES : Rate.Count.ATTEMPTS));
     }
 
     public void writeTimeouts(Settings.Timeouts timeouts, Jiffies jiffies) {

@@ -54,8 +54,8 @@ public final class TargetTable {
     void remove(int index, Endpoint endpoint) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = key(endpoint, arena);
-            MemorySegment pointed = arena.allocate(JAVA_INT);
-            if (indices.lookup(key, pointed) && pointed.get(JAVA_INT, 0) == index) {
+            MemorySegment storedIndex = arena.allocate(JAVA_INT);
+            if (indices.lookup(key, storedIndex) && storedIndex.get(JAVA_INT, 0) == index) {
                 indices.delete(key);
             }
             targets.update(arena.allocateFrom(JAVA_INT, index), Target.LAYOUT.allocate(arena));

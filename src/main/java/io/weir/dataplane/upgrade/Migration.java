@@ -96,7 +96,7 @@ final class Migration {
     private final EarlierFlows flows;
     private final BpfMap table;
     private final boolean isExpiryPaused;
-    private boolean isWhole;
+    private boolean hasCopiedMaps;
     private int lost;
     private int moved;
 
@@ -137,7 +137,7 @@ final class Migration {
 
     /** Copies all maps except for flows and counters. No program may be using the new maps yet. */
     void copyMaps() {
-        isWhole = true;
+        hasCopiedMaps = true;
         copies.forEach((name, copy) -> lost += COUNTS.contains(name) ? 0 : copy.copyAll());
     }
 
@@ -214,7 +214,7 @@ final class Migration {
      * @param switched the time when the first program was switched, in jiffies
      */
     void closeEnded(List<Migration> earlier, long switched) {
-        if (!isWhole || isExpiryPaused) {
+        if (!hasCopiedMaps || isExpiryPaused) {
             return;
         }
         LongSupplier clock = clock();

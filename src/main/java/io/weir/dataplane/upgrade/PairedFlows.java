@@ -80,7 +80,7 @@ final class PairedFlows implements EarlierFlows {
         private final MemorySegment value;
         private final MemorySegment counted;
         private final long now = map(MapShape.EXPIRY).map(PairedFlows::clock).orElse(0L);
-        private final long busy;
+        private final long busyJiffies;
 
         Entries(IpAddress.Family family, BpfMap table, Arena arena) {
             this.family = family;
@@ -91,7 +91,7 @@ final class PairedFlows implements EarlierFlows {
             this.key = arena.allocate(table.keySize(), 8);
             this.value = arena.allocate(table.valueSize(), 8);
             this.counted = arena.allocate(16, 8);
-            this.busy = BUSY_SECONDS * Jiffies.at(now, System.nanoTime()).hz();
+            this.busyJiffies = BUSY_SECONDS * Jiffies.at(now, System.nanoTime()).hz();
         }
 
         /** Looks up the entry for one direction of a flow, and stores the result in {@code value}. */
@@ -122,8 +122,9 @@ final class PairedFlows implements EarlierFlows {
             int flags = values.field("flags").getInt(entry);
             long seen = values.field("seen").get(entry);
             Flow.Totals counts = totals(client, vip, target, protocol);
-            boolean plain = state == FlowState.ESTABLISHED && flags == 0 && (int) (now - seen) < busy;
-            boolean replied = !plain && lookup(target, client, protocol);
+            boolean isBusyEstablished =
+                    state == FlowState.ESTABLISHED && flags == 0 && (int) (now - seen) < busyJiffies;
+            boolean replied = !isBusyEstablished && lookup(target, client, protocol);
             long answered = replied ? values.field("seen").get(value) : seen;
             return Optional.of(new EarlierFlow(
                     client,
@@ -157,9 +158,9 @@ final class PairedFlows implements EarlierFlows {
             if (totals.isEmpty()) {
                 return EarlierFlow.UNCOUNTED;
             }
-            long[] there = count(client, vip, protocol);
-            long[] back = there[0] == 0 ? there : count(target, client, protocol);
-            return new Flow.Totals(there[0], there[1], back[0], back[1]);
+            long[] toTarget = count(client, vip, protocol);
+            long[] toClient = toTarget[0] == 0 ? toTarget : count(target, client, protocol);
+            return new Flow.Totals(toTarget[0], toTarget[1], toClient[0], toClient[1]);
         }
 
         private long[] count(Flow.Peer source, Flow.Peer destination, int protocol) {

@@ -43,14 +43,15 @@ final class RecordedFlows implements EarlierFlows {
     /** @throws DataplaneException if the record layout is unknown to this version */
     static RecordedFlows in(MapSets.Opened source) {
         BpfMap table = Objects.requireNonNull(source.maps().get(MapShape.FLOWS));
-        Layout there = source.isOwnAbi() ? FlowAbi.Flow.LAYOUT : EarlierTypes.named(table, FlowAbi.Flow.LAYOUT.name());
-        if (!isKnown(there) || table.valueSize() != FlowAbi.FlowBucket.LAYOUT.size()) {
+        Layout storedLayout =
+                source.isOwnAbi() ? FlowAbi.Flow.LAYOUT : EarlierTypes.named(table, FlowAbi.Flow.LAYOUT.name());
+        if (!isKnown(storedLayout) || table.valueSize() != FlowAbi.FlowBucket.LAYOUT.size()) {
             throw new DataplaneException(
                     "the flows under the pin path belong to a later version, whose format this version cannot read:"
                             + " start that version, or end all connections (weir detach)",
                     0);
         }
-        return new RecordedFlows(source.maps(), there);
+        return new RecordedFlows(source.maps(), storedLayout);
     }
 
     static boolean isKnown(Layout record) {

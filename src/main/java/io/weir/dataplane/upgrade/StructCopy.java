@@ -70,16 +70,16 @@ final class StructCopy {
 
     /** Creates a copier for map keys. Returns empty unless both layouts have the same fields, apart from padding. */
     static Optional<StructCopy> exact(Btf.Struct before, Layout layout) {
-        boolean ours = layout.fields().stream()
+        boolean newMatches = layout.fields().stream()
                 .filter(field -> !field.name().startsWith("pad"))
                 .allMatch(field -> before.field(field.name())
                         .filter(old -> old.size() == field.width() && old.count() == field.count())
                         .isPresent());
-        boolean theirs = before.fields().stream()
+        boolean oldMatches = before.fields().stream()
                 .filter(old -> !old.name().startsWith("pad"))
                 .allMatch(old ->
                         layout.fields().stream().anyMatch(field -> field.name().equals(old.name())));
-        return ours && theirs ? Optional.of(of(before, layout, Set.of())) : Optional.empty();
+        return newMatches && oldMatches ? Optional.of(of(before, layout, Set.of())) : Optional.empty();
     }
 
     /** @param copies the number of consecutive structs, which is the number of CPUs for a per-CPU value */

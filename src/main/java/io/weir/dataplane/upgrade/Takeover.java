@@ -109,15 +109,15 @@ public final class Takeover implements AutoCloseable {
             sources.add(own);
         }
         if (isNew && !sources.isEmpty()) {
-            requireRoom(sources.getLast());
+            requireCapacity(sources.getLast());
         } else if (!isNew && buckets() == sizes.buckets() && sizes.maxConnections() < settings.maxFlows()) {
-            requireRoom(own); // the flow table is reused, but the connection limit was lowered
+            requireCapacity(own); // the flow table is reused, but the connection limit was lowered
         }
         Jiffies jiffies = clock(own.maps(), adopted);
         attachments.loadPrograms();
-        boolean binds = Stream.concat(Stream.of(own), sources.stream())
+        boolean hasSniMaps = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
-        if (binds) {
+        if (hasSniMaps) {
             // Load the SNI program, which creates its maps. If the kernel refuses it, only SNI routes are affected.
             objects.refusal(BpfObjects.HELLO);
         }
@@ -128,7 +128,7 @@ public final class Takeover implements AutoCloseable {
         long since = now() - (long) OVERLAP_SECONDS * jiffies.hz();
         pauseExpiry(sources, jiffies);
         copy(sources, isNew, jiffies);
-        if (binds) {
+        if (hasSniMaps) {
             DelayedBinding.start(objects); // after the copy, so that the old SYN cookie secret is kept
         }
         begin(jiffies);
@@ -159,16 +159,16 @@ public final class Takeover implements AutoCloseable {
     }
 
     /** Fails before any change if there are more flows than the new connection limit allows. */
-    private void requireRoom(MapSets.Opened source) {
-        int room = sizes.maxConnections();
-        if (source.isOwnAbi() && Migration.flows(source) > room) {
-            SilentFlows.evict(source.maps(), room);
+    private void requireCapacity(MapSets.Opened source) {
+        int limit = sizes.maxConnections();
+        if (source.isOwnAbi() && Migration.flows(source) > limit) {
+            SilentFlows.evict(source.maps(), limit);
         }
         long flows = Migration.flows(source);
-        if (flows > room) {
+        if (flows > limit) {
             throw new DataplaneException(
-                    flows + " flows are established, but :max-connections is " + room + ": set it to "
-                            + flows + " or more, or wait until enough have ended",
+                    flows + " flows are established, but :max-connections is " + limit + ": set it to " + flows
+                            + " or more, or wait until enough have ended",
                     0);
         }
     }
@@ -178,20 +178,20 @@ public final class Takeover implements AutoCloseable {
      * new table or are in an older state there.
      */
     private void copy(List<MapSets.Opened> sources, boolean isNew, Jiffies jiffies) {
-        List<MapSets.Opened> flowsAlone = new ArrayList<>(sources);
+        List<MapSets.Opened> olderSets = new ArrayList<>(sources);
         if (isNew && !sources.isEmpty()) {
-            Migration whole = new Migration(flowsAlone.removeLast(), objects, commands);
-            whole.copyMaps();
+            Migration newest = new Migration(olderSets.removeLast(), objects, commands);
+            newest.copyMaps();
             if (PortIndex.exists(sources.getLast().maps())) {
                 PortIndex.create(objects.maps(), sizes);
             }
             begin(jiffies); // copyMaps() has overwritten the settings with the old values
             pauseExpiry(sources, jiffies);
-            whole.copyFlows();
-            whole.copyCounts();
-            migrations.add(whole);
+            newest.copyFlows();
+            newest.copyCounts();
+            migrations.add(newest);
         }
-        for (MapSets.Opened source : flowsAlone.reversed()) {
+        for (MapSets.Opened source : olderSets.reversed()) {
             Migration flows = new Migration(source, objects, commands);
             flows.copyFlows();
             migrations.add(flows);

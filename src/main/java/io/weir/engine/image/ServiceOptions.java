@@ -34,7 +34,7 @@ public record ServiceOptions(
         int guePort,
         int retries,
         AccessList access,
-        ProxyOptions ofFlows) {
+        ProxyOptions proxyOptions) {
 
     public static final ServiceOptions NONE = new ServiceOptions(Set.of(), Duration.ZERO);
 
