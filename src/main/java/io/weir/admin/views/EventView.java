@@ -28,6 +28,7 @@ import java.util.stream.Collectors;
  * @param detail human-readable details; may be empty
  * @param route the server name or source of the changed route; null for other kinds
  * @param nodeName the display name of the node that a {@code cluster} event is about; otherwise null
+ * @param nodeDetail the {@code detail} of a {@code cluster} event without the node's id; null if nothing is left
  */
 public record EventView(
         String kind,
@@ -38,7 +39,8 @@ public record EventView(
         String state,
         String detail,
         Optional<String> route,
-        Optional<String> nodeName) {
+        Optional<String> nodeName,
+        Optional<String> nodeDetail) {
 
     public static final String CONNECTIONS = "connections";
 
@@ -69,7 +71,7 @@ public record EventView(
             Optional<String> targetId,
             String state,
             String detail) {
-        this(kind, type, time, proxy, targetId, state, detail, Optional.empty(), Optional.empty());
+        this(kind, type, time, proxy, targetId, state, detail, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     public static EventView of(Notice notice, Function<NodeId, String> names) {
@@ -103,7 +105,8 @@ public record EventView(
                         state(change),
                         detail.isEmpty() ? node.name() : node + ", " + detail,
                         Optional.empty(),
-                        Optional.of(names.apply(node)));
+                        Optional.of(names.apply(node)),
+                        Optional.of(detail).filter(text -> !text.isEmpty()));
         };
     }
 
@@ -141,6 +144,7 @@ public record EventView(
                 change.route() + " to " + named(change.group().targets())
                         + (change.sessionPersistence() ? ", with session persistence" : ""),
                 Optional.of(change.route()),
+                Optional.empty(),
                 Optional.empty());
     }
 

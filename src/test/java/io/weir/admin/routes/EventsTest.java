@@ -153,9 +153,22 @@ class EventsTest {
             JsonNode suspected = reader.event();
             assertThat(suspected.path("type").asText()).isEqualTo("node-suspect");
             assertThat(suspected.path("detail").asText()).isEqualTo("lb-2");
+            assertThat(suspected.path("node-detail").isNull()).isTrue();
         }
         assertThat(Rig.json(rig.get("/api/v1/events/recent")).findValuesAsText("type"))
                 .containsExactly("node-suspect", "vip-master");
+    }
+
+    @Test
+    void a_cluster_event_has_the_node_name_and_the_detail_in_separate_fields() throws IOException {
+        try (Reader reader = new Reader("?kinds=cluster")) {
+            rig.engine.announce(new Notice.MemberNotice(new NodeId("lb-2"), MemberChange.JOIN, "at 10.0.0.2:7946"));
+
+            JsonNode joined = reader.event();
+            assertThat(joined.path("detail").asText()).isEqualTo("lb-2, at 10.0.0.2:7946");
+            assertThat(joined.path("node-name").asText()).isEqualTo("lb-2");
+            assertThat(joined.path("node-detail").asText()).isEqualTo("at 10.0.0.2:7946");
+        }
     }
 
     @Test

@@ -22,6 +22,8 @@ import io.weir.stats.DataPathCounts;
 import io.weir.stats.Failure;
 import io.weir.testing.Browser;
 import io.weir.testing.BrowserTest;
+import io.weir.engine.Notice;
+import io.weir.model.NodeId;
 import io.weir.testing.CannedCluster;
 import io.weir.testing.Chromedriver;
 import java.io.IOException;
@@ -475,6 +477,16 @@ class DashboardTest {
         assertThat(browser.text("#hello-table")).contains("routed", "41", "No route has the name.");
         browser.keep("sni-routes");
         assertThat(browser.complaints()).isEmpty();
+    }
+
+    @Test
+    void a_cluster_event_shows_the_node_name_and_the_detail() {
+        openPage();
+        rig.engine.announce(
+                new Notice.MemberNotice(new NodeId("lb-2"), Notice.MemberChange.JOIN, "at 10.0.0.2:7946"));
+
+        browser.await("the event is listed", "document.querySelector('#event-list li')");
+        assertThat(browser.text("#event-list")).contains("node alive", "lb-2, at 10.0.0.2:7946");
     }
 
     @Test

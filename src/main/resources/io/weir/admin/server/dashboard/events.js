@@ -91,7 +91,7 @@ export function add(event) {
   show(byId('no-event'), false);
   const about = [event['target-id'], event.proxy && `in ${event.proxy}`].filter(Boolean).join(' ');
   const [of, kept] = event.route ? ['route', KEPT_ROUTES] : ['other', KEPT];
-  const detail = event['node-name'] ? event.detail.replace(/^[^,]+/, event['node-name']) : event.detail;
+  const detail = event['node-name'] ? [event['node-name'], event['node-detail']].filter(Boolean).join(', ') : event.detail;
   list.prepend(
     make(
       'li',
