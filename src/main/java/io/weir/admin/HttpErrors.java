@@ -37,7 +37,7 @@ public final class HttpErrors {
             case DataplaneException refused ->
                 unavailable(
                         "dataplane", "the kernel refused the change, which will be retried: " + refused.getMessage());
-            case InterruptedWaitException _ -> unavailable("stopping", "the node is being stopped");
+            case InterruptedWaitException _ -> unavailable("stopping", "the node is shutting down");
             case HttpResponseException http ->
                 new HttpError(http.getStatus(), "http-" + http.getStatus(), String.valueOf(http.getMessage()));
             default -> internalError(failed);
@@ -67,7 +67,7 @@ public final class HttpErrors {
     }
 
     private static HttpError internalError(Exception failed) {
-        LOG.error("the admin API could not answer", failed);
+        LOG.error("the admin API failed to handle a request", failed);
         return new HttpError(500, "internal", "internal error; see the node's log");
     }
 

@@ -30,8 +30,8 @@ public final class RefusedCalls {
         TOO_MANY_WRONG_KEYS("after too many wrong keys"),
         READ_ONLY_KEY(""),
         FOREIGN_ADDRESS("from another host, without a key"),
-        FOREIGN_HOST("by a name of another host, without a key"),
-        FOREIGN_ORIGIN("by a web page of another origin, without a key"),
+        FOREIGN_HOST("with a foreign Host header, without a key"),
+        FOREIGN_ORIGIN("from a web page of another origin, without a key"),
         TOO_MANY_REQUESTS("after too many requests");
 
         private final String logText;

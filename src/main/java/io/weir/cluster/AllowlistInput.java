@@ -183,7 +183,7 @@ final class AllowlistInput implements ObjectInput {
 
     @Override
     public String readLine() {
-        throw new UnsupportedOperationException("messages contain no lines");
+        throw new UnsupportedOperationException("readLine is not supported");
     }
 
     @Override

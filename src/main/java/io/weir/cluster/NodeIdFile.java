@@ -55,7 +55,7 @@ public final class NodeIdFile {
 
     private static IllegalStateException unreadable(Path file, IOException e) {
         return new IllegalStateException(
-                "cannot keep this node's name in " + file + " (" + e.getMessage()
+                "cannot save this node's name in " + file + " (" + e.getMessage()
                         + "): write a :node-id, or let this user write there",
                 e);
     }

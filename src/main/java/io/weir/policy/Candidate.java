@@ -26,14 +26,14 @@ public record Candidate(
         double connectionsFactor) {
 
     public Candidate {
-        require(weight >= 0 && weight <= Target.MAX_WEIGHT, "a weight is 0 to " + Target.MAX_WEIGHT, weight);
-        require(among >= 1, "a weight is shared among 1 or more", among);
-        require(recoveryPercent >= 1 && recoveryPercent <= 100, "a recovery is 1 to 100 %", recoveryPercent);
+        require(weight >= 0 && weight <= Target.MAX_WEIGHT, "the weight must be 0 to " + Target.MAX_WEIGHT, weight);
+        require(among >= 1, "a weight must be shared among 1 or more addresses", among);
+        require(recoveryPercent >= 1 && recoveryPercent <= 100, "the recovery must be 1 to 100 %", recoveryPercent);
         double share = halfOpenShare.orElse(1);
-        require(share >= 0 && share <= 1, "a half-open share is 0 to 1", share);
+        require(share >= 0 && share <= 1, "the half-open share must be 0 to 1", share);
         require(
                 connectionsFactor > 0 && connectionsFactor <= 1_000_000,
-                "a factor is above 0 and at most a million",
+                "the factor must be above 0 and at most a million",
                 connectionsFactor);
         exclusions = exclusions.size() < 2
                 ? List.copyOf(exclusions)

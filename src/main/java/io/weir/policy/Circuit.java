@@ -80,7 +80,7 @@ public sealed interface Circuit {
             case Event.ForceOpen() -> onForceOpen(now);
             case Event.ForceClose() ->
                 this instanceof Closed
-                        ? Transition.refused(this, "it is closed already")
+                        ? Transition.refused(this, "the circuit is already closed")
                         : Transition.to(CLOSED, "closed by the operator");
             case Event.Reset() ->
                 this instanceof Closed ? Transition.stayed(CLOSED) : Transition.to(CLOSED, "reset by the operator");
@@ -95,7 +95,7 @@ public sealed interface Circuit {
         return switch (this) {
             case Closed closed ->
                 Transition.to(new Open(now, true, closed.window.total().concluded(), why), why);
-            case Open open when open.held -> Transition.refused(open, "the operator has opened it already");
+            case Open open when open.held -> Transition.refused(open, "the operator has already opened the circuit");
             case Open open -> Transition.to(new Open(open.since, true, open.usual, why), why);
             case HalfOpen halfOpen -> Transition.to(new Open(now, true, halfOpen.usual, why), why);
         };
@@ -155,14 +155,14 @@ public sealed interface Circuit {
             return Transition.to(new Open(now, false, usual, why), why);
         }
         if (isDue(settledAt(trial), now)) {
-            return Transition.to(CLOSED, "its trial connections went well");
+            return Transition.to(CLOSED, "its trial connections succeeded");
         }
         if (trial.passedAt().isEmpty() && isDue(verdictAt(trial, breaker), now)) {
-            String why = "its trial connections came to no outcome";
+            String why = "its trial connections timed out without a result";
             return Transition.to(new Open(now, false, usual, why), why);
         }
         if (isDue(quietAt(trial, breaker), now)) {
-            return Transition.to(CLOSED, "nothing went wrong on trial");
+            return Transition.to(CLOSED, "no trial connection failed");
         }
         return Transition.stayed(new HalfOpen(trial, usual));
     }

@@ -105,7 +105,7 @@ public sealed interface Drain {
             case Event.Undrain() ->
                 this instanceof Cancelled
                         ? Transition.refused(this, "it is not drained")
-                        : Transition.to(new Cancelled(course(), now), "given back by the operator");
+                        : Transition.to(new Cancelled(course(), now), "undrained by the operator");
         };
     }
 
@@ -119,8 +119,8 @@ public sealed interface Drain {
             return Transition.to(start(start, now), "drained by the operator");
         }
         return switch (this) {
-            case Draining draining -> Transition.refused(draining, "it is being drained already");
-            case Completed completed -> Transition.refused(completed, "it is drained already");
+            case Draining draining -> Transition.refused(draining, "it is already draining");
+            case Completed completed -> Transition.refused(completed, "it is already drained");
             case TimedOut timedOut -> Transition.to(start(start, now), "drained by the operator again");
             case Cancelled cancelled -> Transition.to(start(start, now), "drained by the operator");
         };

@@ -15,7 +15,7 @@ public record Sample(long started, long concluded, long errors) {
     public Sample {
         if (started < 0 || concluded < 0 || errors < 0) {
             throw new IllegalArgumentException(
-                    "a sample counts from 0, not " + started + ", " + concluded + ", " + errors);
+                    "the counts of a sample must not be negative: " + started + ", " + concluded + ", " + errors);
         }
     }
 

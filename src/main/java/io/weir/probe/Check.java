@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 interface Check {
 
     /** The result of a check that was cancelled because the node is stopping. */
-    CheckResult CANCELLED = new CheckResult.NotMade("health checks have ended");
+    CheckResult CANCELLED = new CheckResult.NotMade("health checks have been stopped");
 
     /** @throws IOException if the target does not answer, or answers incorrectly */
     CheckResult run(Probe probe, CheckConnection connection) throws IOException;

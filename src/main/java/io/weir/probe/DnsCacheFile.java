@@ -49,7 +49,7 @@ final class DnsCacheFile {
             }
 
         } catch (IOException unreadable) {
-            LOG.warn("{} cannot be read, no name is known from it: {}", file.path(), unreadable.toString());
+            LOG.warn("cannot read the DNS cache {}, so it is ignored: {}", file.path(), unreadable.toString());
         }
         return names;
     }
@@ -75,7 +75,7 @@ final class DnsCacheFile {
                 .limit(MAX_NAMES)
                 .map(name -> line(name.getKey(), name.getValue()))
                 .toList();
-        file.tryWrite(lines, "the last addresses of names are not kept for a restart");
+        file.tryWrite(lines, "the resolved addresses of host names are not saved for a restart");
     }
 
     private static String line(String host, List<IpAddress> addresses) {

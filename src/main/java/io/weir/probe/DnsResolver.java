@@ -68,7 +68,7 @@ public final class DnsResolver implements NameResolver {
         try {
             name = Name.fromString(host);
         } catch (TextParseException bad) {
-            Result nothing = new Result.Nothing("'" + host + "' is no host name");
+            Result nothing = new Result.Nothing("'" + host + "' is not a valid host name");
             return CompletableFuture.completedFuture(new Answer(nothing, nothing));
         }
         Optional<Answer> fixed = fromHostsFile(host);
@@ -92,7 +92,7 @@ public final class DnsResolver implements NameResolver {
 
     private static Result fixed(List<IpAddress> addresses, Family family) {
         return NameResolver.of(
-                addresses.stream().filter(address -> address.family() == family).toList(), "the hosts file has none");
+                addresses.stream().filter(address -> address.family() == family).toList(), "the hosts file has no such address");
     }
 
     private synchronized LookupSession session() {
@@ -162,7 +162,7 @@ public final class DnsResolver implements NameResolver {
             case ServerFailedException _ -> new Result.Failed("the DNS server failed (SERVFAIL)");
             case TimeoutException _, SocketTimeoutException _ -> new Result.Failed("no DNS server answered in time");
             case PortUnreachableException _ -> new Result.Failed("no DNS server listens");
-            default -> new Result.Failed("the DNS server could not be asked: " + cause);
+            default -> new Result.Failed("the DNS query failed: " + cause);
         };
     }
 

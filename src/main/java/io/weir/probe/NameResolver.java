@@ -71,11 +71,11 @@ public interface NameResolver {
 
     private static Optional<String> refusal(IpAddress address) {
         if (address.isLinkLocal()) {
-            return Optional.of("a link-local address means nothing without its interface, which DNS cannot say:"
+            return Optional.of("a link-local address needs an interface, which DNS cannot provide:"
                     + " write the target as :ip \"" + address + "%INTERFACE\"");
         }
         return address.isUnspecified() || address.isMulticast()
-                ? Optional.of("this is no host's address")
+                ? Optional.of("this is not a host address")
                 : Optional.empty();
     }
 

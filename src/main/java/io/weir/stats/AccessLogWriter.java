@@ -64,7 +64,7 @@ final class AccessLogWriter implements AutoCloseable {
     public static AccessLogWriter start(FlowStream stream, FailureLog failureLog, AccessLog settings) {
         if (settings.bufferSize() > MAX_WAITING) {
             LOG.warn(
-                    "access log {}: {} lines can wait for the disk, not the {} of :buffer-size; {}",
+                    "access log {}: only {} lines can be buffered, not the {} of :buffer-size; {}",
                     settings.path(),
                     MAX_WAITING,
                     settings.bufferSize(),
@@ -206,7 +206,7 @@ final class AccessLogWriter implements AutoCloseable {
             forgetLosses();
             failure = Optional.empty();
             LOG.info(
-                    "access log {}: written again; {} lost in all",
+                    "access log {}: writing has resumed; {} lost in total",
                     file.path(),
                     Plural.of(counts().lost(), "line was", "lines were"));
         }

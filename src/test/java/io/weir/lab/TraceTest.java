@@ -113,7 +113,7 @@ class TraceTest {
         Program.End second =
                 weir.start(List.of(), "trace", "--pcap", kept.toString()).end();
         assertThat(kept).hasContent("earlier frames");
-        assertThat(second.errors().toString()).contains("another trace runs");
+        assertThat(second.errors().toString()).contains("another trace is running");
         assertThat(Crowd.ask(200, () -> Conversation.tcp(site.client(), Site.VIP_V4, 80)))
                 .as("others are not disturbed")
                 .containsOnlyKeys("web1", "web2");

@@ -19,9 +19,9 @@ class NameResolverTest {
         assertThat(found.addresses()).containsExactly(IpAddress.parse("2001:db8::1"));
         assertThat(found.refused())
                 .containsExactlyInAnyOrder(
-                        "fe80::2: a link-local address means nothing without its interface, which DNS cannot say:"
+                        "fe80::2: a link-local address needs an interface, which DNS cannot provide:"
                                 + " write the target as :ip \"fe80::2%INTERFACE\"",
-                        "ff02::1: this is no host's address");
+                        "ff02::1: this is not a host address");
     }
 
     @Test

@@ -144,7 +144,7 @@ class NameWatchTest {
                 .asString()
                 .contains("fe80::2%INTERFACE");
         assertThat(again(watch, "web", NO_NAME, NameResolver.of(List.of(IpAddress.parse("fe80::2")), "none")))
-                .startsWith("failed web [2001:db8::1] 1 fe80::2: a link-local address means nothing without");
+                .startsWith("failed web [2001:db8::1] 1 fe80::2: a link-local address needs an interface");
     }
 
     @Test

@@ -73,7 +73,7 @@ final class Schemas {
         // Add all predefined schemas, not only the requested one, because they refer to each other.
         written.properties().forEach(part -> components.putIfAbsent(part.getKey(), part.getValue()));
         if (!components.containsKey(name)) {
-            throw new IllegalArgumentException("there is no schema of " + name);
+            throw new IllegalArgumentException("there is no schema for " + name);
         }
         return reference(name);
     }

@@ -73,7 +73,7 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
         String proxy = fields.requiredText("proxy", "write the name of a proxy");
         String text = fields.requiredText("target", "write " + TargetRoutes.TARGET);
         String fact = fields.oneOf("fact", FACTS);
-        String why = fields.text("why", "write a text").orElse("said by hand");
+        String why = fields.text("why", "write a string").orElse("said by hand");
         Optional<Duration> timeout = fields.whole("timeout-ms", 1_000, ControlPlane.Drains.MAX_TIMEOUT_MS)
                 .map(Duration::ofMillis);
         fields.close();
@@ -93,7 +93,7 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
                                         node.settings().control().drains().timeout()));
                     default -> new Decision.Undrained(target);
                 });
-        return RouteResponse.done("all nodes are told that " + target.endpoint() + " of " + proxy + " is " + fact)
+        return RouteResponse.done("reported to all nodes that " + target.endpoint() + " of " + proxy + " is " + fact)
                 .about(target + " is " + fact);
     }
 

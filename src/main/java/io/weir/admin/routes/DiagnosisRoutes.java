@@ -104,7 +104,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         if (client.address().family() != vip.address().family()) {
             throw HttpError.invalid(
                     "?vip",
-                    "the client and the VIP are of different address families; name both in the one that the client uses");
+                    "the client and the VIP are of different address families; give both as IPv4 or both as IPv6");
         }
         return new Question(
                 request.flag("udp") ? Protocol.UDP : Protocol.TCP,
@@ -127,7 +127,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                     .inspection()
                     .trace(filter)
                     .orElseThrow(() ->
-                            new HttpError(409, "not-now", "another trace runs on this node; end that one first"))) {
+                            new HttpError(409, "not-now", "another trace is running on this node; stop it first"))) {
                 response.setContentType("text/event-stream");
                 response.setHeader("X-Accel-Buffering", "no");
                 pump(trace, () -> number.get().equals(filter.proxy()), response.getOutputStream());

@@ -18,7 +18,7 @@ final class Fields {
     /** @throws HttpError if the body is not an object */
     Fields(Object body) {
         if (!(body instanceof Map<?, ?> map)) {
-            throw HttpError.invalid("", "the body is an object such as {\"key\": \"value\"}");
+            throw HttpError.invalid("", "the body must be an object such as {\"key\": \"value\"}");
         }
         map.forEach((key, value) -> left.put(String.valueOf(key), value));
     }

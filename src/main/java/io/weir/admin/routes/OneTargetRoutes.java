@@ -77,7 +77,7 @@ record OneTargetRoutes(ManagedNode node) {
                         .filter(first -> others.stream().allMatch(other -> other.weight() == first)))
                 .orElseThrow(() -> HttpError.invalid(
                         "",
-                        "the targets of '" + proxy.name() + "' have different weights: name one for the new target"));
+                        "the targets of '" + proxy.name() + "' have different weights: give the new target a weight"));
         return Stream.concat(others.stream(), Stream.of(new Target(target.destination(), weight, target.healthCheck())))
                 .toList();
     }

@@ -117,7 +117,7 @@ public record ProbeRoutes(ManagedNode node) {
 
     private Probe probe(Object body) {
         if (!(body instanceof Map<?, ?> map)) {
-            throw HttpError.invalid("", "the body is an object such as {\"target\": \"10.0.0.1:8080\"}");
+            throw HttpError.invalid("", "the body must be an object such as {\"target\": \"10.0.0.1:8080\"}");
         }
         Map<Object, Object> keys = new HashMap<>(map);
         Endpoint target = TargetRoutes.target(text(keys, "target")
@@ -127,13 +127,13 @@ public record ProbeRoutes(ManagedNode node) {
                 proxy.map(name -> configured(name, target)).orElseGet(() -> new Probe(target, HealthCheck.DEFAULT));
         HealthCheck check = ConfigCodec.checked(() -> ConfigParts.healthCheck(keys, base.check()));
         if (check.type() == Type.COMMAND) {
-            throw HttpError.invalid("type", "a command runs only for a configured target: POST to its own check");
+            throw HttpError.invalid("type", "a command check runs only for a configured target: POST to that target's check path");
         }
         if (check.type() == Type.NONE) {
             throw HttpError.invalid("type", "write a kind of check, such as tcp or http");
         }
         if (check.needsPort() && !target.hasPort() && check.port().isEmpty()) {
-            throw HttpError.invalid("port", "is missing: the target '" + target + "' has none to check");
+            throw HttpError.invalid("port", "is missing: the target '" + target + "' has no port to check");
         }
         Probe probe = new Probe(target, base.name(), check);
         return proxy.flatMap(node.operations().status()::proxy)

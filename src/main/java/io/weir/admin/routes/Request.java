@@ -210,7 +210,7 @@ public final class Request implements AutoCloseable {
             }
             body.write(part, 0, read);
             if (body.size() > maxBytes) {
-                throw new HttpError(413, "body-too-large", "a body has at most " + maxBytes + " bytes");
+                throw new HttpError(413, "body-too-large", "the body must have at most " + maxBytes + " bytes");
             }
             if (System.nanoTime() - start > TIMEOUT.toNanos()) {
                 throw new HttpError(

@@ -185,7 +185,7 @@ public record RevisionRoutes(ManagedNode node) {
             throw new HttpError(
                     409,
                     "not-now",
-                    "an invitation gives the cluster's key away: write an :api-key-file under :admin-api first");
+                    "an invitation reveals the cluster's key: set an :api-key-file under :admin-api first");
         }
         return RouteResponse.ok(
                 new InvitationView("weir setup " + node.configurations().invite()));

@@ -17,7 +17,7 @@ record StandbyRoutes(ManagedNode node) {
     private String fullNatWarning() {
         return node.bgp().get().vips().isEmpty() || node.sources().get().isEmpty()
                 ? ""
-                : "; but connections in full NAT that began here get their answers through this host, and end with it";
+                : "; but connections in full NAT that began here get their replies through this host, and end if it goes down";
     }
 
     private String rebootWarning() {

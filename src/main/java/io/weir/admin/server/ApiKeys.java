@@ -42,7 +42,7 @@ final class ApiKeys {
         Optional<String> readOnly = settings.readOnlyKeyFile().map(ApiKeys::read);
         if (full.isPresent() && full.equals(readOnly)) {
             throw new UnusableFileException("the read-only key "
-                    + settings.readOnlyKeyFile().orElseThrow() + " is the full key too: write another one");
+                    + settings.readOnlyKeyFile().orElseThrow() + " is the same as the full key: use a different key");
         }
         return new ApiKeys(full, readOnly);
     }

@@ -71,7 +71,7 @@ final class Authenticator {
         }
         Grant grant = grant(keys, caller);
         if (access == Access.WRITE && grant != Grant.FULL) {
-            throw refusal(Reason.READ_ONLY_KEY, caller, "read-only", "this key may only read; use the full one");
+            throw refusal(Reason.READ_ONLY_KEY, caller, "read-only", "this key is read-only; use the full key");
         }
         return grant == Grant.FULL ? Access.WRITE : Access.CLIENTS;
     }
@@ -116,15 +116,15 @@ final class Authenticator {
                     Reason.FOREIGN_ADDRESS,
                     caller,
                     "foreign-address",
-                    "without a key only callers on this host are answered, and " + caller.address()
-                            + " is another one; set an :api-key-file under :admin-api");
+                    "without a key, only requests from this host are accepted, and " + caller.address()
+                            + " is another host; set an :api-key-file under :admin-api");
         }
         if (!isLocal(caller.header("Host").map(Authenticator::hostOf).orElse(""))) {
             throw refusal(
                     Reason.FOREIGN_HOST,
                     caller,
                     "foreign-host",
-                    "without a key only names of this host are answered, such as localhost; use such a name, or set an :api-key");
+                    "without a key, the Host header must name this host; use a name such as localhost, or set an :api-key");
         }
         Optional<String> foreign =
                 caller.header("Origin").filter(origin -> !isDashboard(origin, caller) && !isNamed(origin));

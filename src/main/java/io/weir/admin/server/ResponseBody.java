@@ -51,7 +51,7 @@ final class ResponseBody extends OutputStream {
                 throw new IllegalArgumentException("cannot write as JSON: " + view.getClass(), failed);
             }
             // The status is already sent, so the only way to signal the error is to abort the connection.
-            LOG.debug("the answer to {} was cut off", context.path(), failed);
+            LOG.debug("the response to {} was cut off", context.path(), failed);
             ServletContextRequest.getServletContextRequest(context.req())
                     .getServletChannel()
                     .abort(failed);

@@ -58,15 +58,15 @@ final class TlsFiles {
         try {
             List<X509Certificate> chain = pem.certificates();
             if (chain.isEmpty()) {
-                throw new UnusableFileException(what + " holds none"
+                throw new UnusableFileException(what + " contains no certificate"
                         + (pem.hasAnyKey()
-                                ? ", but a key: are :cert and :key swapped?"
-                                : ": write PEM, its chain after it"));
+                                ? ", only a key: are :cert and :key swapped?"
+                                : ": use PEM format, with the certificate first and then its chain"));
             }
             chain.getFirst().checkValidity();
             return chain;
         } catch (CertificateExpiredException e) {
-            throw new UnusableFileException(what + " has expired: get another one (" + e.getMessage() + ")", e);
+            throw new UnusableFileException(what + " has expired: renew it (" + e.getMessage() + ")", e);
         } catch (CertificateNotYetValidException e) {
             throw new UnusableFileException(
                     what + " is not valid yet: is the clock right? (" + e.getMessage() + ")", e);
@@ -87,7 +87,7 @@ final class TlsFiles {
             return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(encoded));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new UnusableFileException(
-                    "the TLS key " + file + " is no " + algorithm + " key, which its certificate has", e);
+                    "the TLS key " + file + " does not have the type of its certificate's key, " + algorithm, e);
         }
     }
 
@@ -101,7 +101,7 @@ final class TlsFiles {
                 + (matchesLater
                         ? " belongs to a later certificate in " + files.certificate() + ": put that one first"
                         : " does not belong to the certificate " + files.certificate()
-                                + ": it is the key of another one"));
+                                + ": use that certificate's key"));
     }
 
     /** Whether the keys match. RSA keys are compared by modulus, other keys by verifying a test signature. */

@@ -44,7 +44,7 @@ final class AcceptedConnection {
         } catch (IOException broken) {
             LOG.debug("cluster: the {} link of {} broke: {}", session.kind(), name(), broken.getMessage());
         } catch (IllegalArgumentException malformed) {
-            LOG.debug("cluster: a frame of {} is malformed", name(), malformed);
+            LOG.debug("cluster: a frame from {} is malformed", name(), malformed);
             refusals.add(LinkRefusal.MALFORMED, name());
         } catch (RuntimeException bug) {
             LOG.error("cluster: failed to handle a frame from {}", name(), bug);

@@ -155,7 +155,7 @@ final class Acceptor implements AutoCloseable {
 
     private void refuse(LinkRefusal why, InetAddress from, boolean early) {
         if (early && why == LinkRefusal.TRUNCATED) {
-            LOG.debug("cluster: {} called before this node listened, and hung up", from.getHostAddress());
+            LOG.debug("cluster: {} connected before this node was ready, and disconnected", from.getHostAddress());
         } else {
             context.refusals().add(why, from.getHostAddress());
         }

@@ -56,7 +56,7 @@ final class ClusterKey {
                                     .addSalt(salt)
                                     .thenExpand(purpose, BYTES));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java has no " + HKDF, e);
+            throw new IllegalStateException("this Java runtime does not support " + HKDF, e);
         }
     }
 
@@ -68,7 +68,7 @@ final class ClusterKey {
             mac.update(purpose);
             return mac.doFinal(hash);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java has no " + HMAC, e);
+            throw new IllegalStateException("this Java runtime does not support " + HMAC, e);
         }
     }
 

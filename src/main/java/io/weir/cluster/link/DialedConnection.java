@@ -67,7 +67,7 @@ final class DialedConnection implements AutoCloseable {
         session.writer().flush();
         channel.shutdownOutput();
         if (!answers.join(Duration.ofMillis(millis))) {
-            throw new IOException("the peer does not read to the end");
+            throw new IOException("the peer did not read all data");
         }
     }
 

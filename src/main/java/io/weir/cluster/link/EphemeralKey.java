@@ -81,6 +81,6 @@ final class EphemeralKey {
     }
 
     private static IllegalStateException noX25519(GeneralSecurityException cause) {
-        return new IllegalStateException("this Java has no " + X25519, cause);
+        return new IllegalStateException("this Java runtime does not support " + X25519, cause);
     }
 }

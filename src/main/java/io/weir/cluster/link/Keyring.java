@@ -91,7 +91,7 @@ public final class Keyring {
             String place = what + ", line " + (i + 1) + ": ";
             ClusterKey key = key(line).orElseThrow(() -> new UnusableFileException(place + "no key; " + ALLOWED));
             if (keys.stream().anyMatch(other -> other.id() == key.id())) {
-                throw new UnusableFileException(place + "the same key again; leave it out");
+                throw new UnusableFileException(place + "duplicate key; remove it");
             }
             keys.add(key);
         }

@@ -25,7 +25,7 @@ record LinkContext(
     /** Accepts an authenticated peer, and remembers its address. */
     Session admit(Session session, InetAddress from) throws IOException {
         if (session.peer().boot().equals(self.get().boot())) {
-            throw new DeclinedLinkException("that is this node itself");
+            throw new DeclinedLinkException("the address belongs to this node");
         }
         pending.addPeer(from);
         if (!handler.admit(session.peer())) {
@@ -47,7 +47,7 @@ record LinkContext(
         String who = answering.name() + " at " + answering.address();
         switch (answer) {
             case WANTED -> {}
-            case MEMBER_ELSEWHERE -> throw new DeclinedLinkException("that is " + who + ", which is a member");
+            case MEMBER_ELSEWHERE -> throw new DeclinedLinkException("the address belongs to " + who + ", which is already a member");
             case WRONG_NODE ->
                 throw new RefusedLinkException(
                         LinkRefusal.WRONG_NODE, who + ", which answered a call to " + called.text(handler) + ",");

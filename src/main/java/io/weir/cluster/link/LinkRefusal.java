@@ -18,7 +18,7 @@ public enum LinkRefusal {
             "does not support forward secrecy", "upgrade it, or set :require-forward-secrecy false until then"),
     WRONG_NODE(
             "is not the node that was called",
-            "look for an address that two hosts have, or that a connection is redirected to"),
+            "check for a duplicate IP address or a redirected connection"),
     UNWANTED("has the same name as a live node"),
     TIMED_OUT("did not finish the handshake in time"),
     /** The connection was closed during its handshake, to make space for newer connections. */

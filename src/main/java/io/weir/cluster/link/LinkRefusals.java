@@ -34,7 +34,7 @@ final class LinkRefusals {
         tally.count().incrementAndGet();
         tally.pause()
                 .write(more -> LOG.warn(
-                        "cluster: {} {} and is not let in ({}){}{}",
+                        "cluster: {} {} and is refused ({}){}{}",
                         peer,
                         refusal.words(),
                         refusal.label(),

@@ -75,7 +75,7 @@ public final class OutgoingLink implements AutoCloseable {
     public boolean offer(byte[] frame) {
         if (frame.length > kind.frameBytes()) {
             throw new IllegalArgumentException(
-                    "a frame of " + frame.length + " bytes; " + kind + " takes " + kind.frameBytes());
+                    "a frame of " + frame.length + " bytes; the limit for " + kind + " is " + kind.frameBytes());
         }
         usedNanos = System.nanoTime();
         return !closed && (up || !persistent) && queue.offer(frame);

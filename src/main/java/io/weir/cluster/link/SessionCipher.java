@@ -33,7 +33,7 @@ final class SessionCipher {
             this.key = key;
             this.cipher = Cipher.getInstance("AES/GCM/NoPadding");
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java has no AES-GCM", e);
+            throw new IllegalStateException("this Java runtime does not support AES-GCM", e);
         }
     }
 

@@ -15,7 +15,7 @@ final class Transcript {
         try {
             digest = MessageDigest.getInstance("SHA-256");
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java has no SHA-256", e);
+            throw new IllegalStateException("this Java runtime does not support SHA-256", e);
         }
         digest.update(hello.bytes());
         digest.update(reply.bytes());
@@ -29,7 +29,7 @@ final class Transcript {
         try {
             return ((MessageDigest) digest.clone()).digest();
         } catch (CloneNotSupportedException e) {
-            throw new IllegalStateException("this Java's SHA-256 cannot be continued", e);
+            throw new IllegalStateException("this Java runtime cannot clone a SHA-256 digest", e);
         }
     }
 }

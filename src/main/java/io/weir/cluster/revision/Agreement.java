@@ -143,7 +143,7 @@ public final class Agreement {
     }
 
     private static Verdict busy(Revision revision) {
-        return new Verdict(revision.id(), "another change is under way: try again", Map.of());
+        return new Verdict(revision.id(), "another change is in progress: try again", Map.of());
     }
 
     public void received(NodeId from, ConfigFrame frame, long now) {

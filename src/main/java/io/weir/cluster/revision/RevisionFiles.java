@@ -101,7 +101,7 @@ public final class RevisionFiles implements RevisionStore {
                     Files.getLastModifiedTime(directory.resolve(id)).toMillis());
         } catch (IOException unusable) {
             unreadable.add(id);
-            LOG.warn("a revision is left out until a peer sends it again: {}", unusable.getMessage());
+            LOG.warn("a revision is skipped until a peer sends it again: {}", unusable.getMessage());
         }
     }
 

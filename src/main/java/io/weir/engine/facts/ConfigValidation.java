@@ -160,7 +160,7 @@ final class ConfigValidation {
         String proxy = "proxy '" + proxies.get(contradiction.proxy()).name() + "'";
         return switch (contradiction) {
             case Contradiction.NameTaken _ ->
-                new RefusedException(Reason.DUPLICATE_NAME, "there is a " + proxy + " already");
+                new RefusedException(Reason.DUPLICATE_NAME, proxy + " already exists");
             case Contradiction.ListenerTaken taken ->
                 new RefusedException(
                         Reason.LISTENER_CONFLICT,
@@ -184,7 +184,7 @@ final class ConfigValidation {
                 new RefusedException(Reason.INVALID_GROUP, proxy + " has a target twice in one group");
             case Contradiction.FamilyUnserved unserved ->
                 new RefusedException(
-                        Reason.INVALID_GROUP, proxy + ": no target is of its clients' family, " + unserved.clients());
+                        Reason.INVALID_GROUP, proxy + ": no target has the address family of its clients, " + unserved.clients());
             case Contradiction.LinkLocal target ->
                 new RefusedException(Reason.INVALID_GROUP, proxy + ": " + target.text());
             case Contradiction.NoPort target ->

@@ -85,7 +85,7 @@ public final class SnapshotBuilder {
                     0,
                     renamed.map(Dataplane.Attachment::mode),
                     renamed.isPresent()
-                            ? "the interface has another name now: correct the configuration"
+                            ? "the interface was renamed: correct the configuration"
                             : "there is no interface of this name");
         }
         if (Boolean.FALSE.equals(state.overrides().get(name))) {

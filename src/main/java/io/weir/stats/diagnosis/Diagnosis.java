@@ -52,9 +52,9 @@ public record Diagnosis(
         return proxy.flatMap(snapshots.get()::proxy)
                 .map(status -> switch (status.proxy().option(ProxyOption.MODE)) {
                     case NAT ->
-                        "no answer came back: the server has no route back through this host ('ip route get CLIENT' there), or is down";
+                        "no reply: the server has no route back through this host ('ip route get CLIENT' there), or is down";
                     case DSR ->
-                        "the handshake did not go on: the server lacks the VIP or its tunnel ('weir backend' prints what it needs), or is down";
+                        "the handshake did not complete: the server lacks the VIP or its tunnel ('weir backend' prints what it needs), or is down";
                     case FULL_NAT -> failure.meaning();
                 })
                 .orElse(failure.meaning());
@@ -98,13 +98,13 @@ public record Diagnosis(
         if (hooks.isEmpty()) {
             throw new RefusedException(
                     RefusedException.Reason.NOT_NOW,
-                    "the data path is attached to no interface, so no client is served; 'weir status' says why");
+                    "the data path is attached to no interface, so no client is served; see 'weir status'");
         }
         HookStatus hook = hooks.getFirst();
         String arrival = "by " + hook.interfaceName()
                 + (hook.index() == routeInterface
                         ? ""
-                        : ", if at all: this host's route to the client takes another interface, to which Weir is not attached, or there is none");
+                        : " (uncertain: this host has no route to the client, or the route uses an interface that Weir is not attached to)");
         return new Explainer(snapshot, question, inspection.predict(question, hook.index()))
                 .explanation(arrival, nameOf, recentFailures(question));
     }

@@ -33,28 +33,28 @@ final class Explainer {
             Map.entry(
                     "not_service",
                     "no listener has this address, port and protocol, so the packet goes to this host's own programs; compare the proxies' :listen"),
-            Map.entry("denied", "the client is denied, and gets no answer"),
+            Map.entry("denied", "the client is denied, and gets no reply"),
             Map.entry("no_target", "no target of the group takes new connections"),
             Map.entry("no_target_of_family", "the group has no target of the client's address family"),
             Map.entry(
                     "own_client",
-                    "no target can answer this client, which is the only target itself or a loopback address; set :hairpin true or :mode :full-nat"),
+                    "no target can reply to this client, because the client is the only target or has a loopback address; set :hairpin true or :mode :full-nat"),
             Map.entry(
                     "hello_rejected",
-                    "a client without a server name is reset, as :when-no-name says; --sni NAME asks for one that sends a name"),
+                    "a client without a server name is reset because of :when-no-name; use --sni NAME to explain a client that sends one"),
             Map.entry(
                     "reply_taken",
-                    "the client's port has a connection to the same target through another listener; it works from another port"),
-            Map.entry("target_full", "the targets have their :max-connections"),
-            Map.entry("source_limited", "the client has used up :rate-limits :per-source"),
-            Map.entry("target_limited", "the target has used up :rate-limits :per-backend"),
+                    "the client's port has a connection to the same target through another listener; another client port would work"),
+            Map.entry("target_full", "all targets have reached :max-connections"),
+            Map.entry("source_limited", "the client has exceeded :rate-limits :per-source"),
+            Map.entry("target_limited", "the target has exceeded :rate-limits :per-backend"),
             Map.entry("no_source_port", Failure.NO_PORT.meaning()),
             Map.entry("unroutable", "this host has no route to the target, or no address of its own on that route"),
             Map.entry("no_route", "this host has no route to the target"),
             Map.entry("link_unreachable", "the interface of the link-local target is gone"),
             Map.entry(
                     "forwarding_off",
-                    "forwarding is switched off on the client's interface; 'weir doctor' says where"));
+                    "forwarding is switched off on the client's interface; see 'weir doctor'"));
 
     private static final Set<String> OF_ALL_TARGETS = Set.of("source_limited", "hello_rejected");
 
@@ -216,7 +216,7 @@ final class Explainer {
                                 + prefix
                                 + list.file().map(file -> " of " + file).orElse("")))
                 .or(() -> Optional.of(
-                                isDenied ? "no prefix of :allow has the client" : "no prefix of :deny has the client")
+                                isDenied ? "no prefix of :allow matches the client" : "no prefix of :deny matches the client")
                         .filter(_ -> allow.isPresent() || deny.isPresent()));
     }
 
@@ -232,7 +232,7 @@ final class Explainer {
                     share.percent() + " % to " + share.target()
                             + (prediction.choice() == Prediction.Choice.LOAD
                                     ? " at equal loads"
-                                    : hasLimits ? " while no target has its :max-connections" : "")));
+                                    : hasLimits ? " while no target has reached :max-connections" : "")));
         }
         step(
                 "target",
@@ -252,8 +252,8 @@ final class Explainer {
                         .orElse("the target sees the client, and "
                                 + (proxy.flatMap(status -> status.proxy().directReturn())
                                                 .isPresent()
-                                        ? "must have " + question.vip().address() + " to answer it directly"
-                                        : "must answer through this host")));
+                                        ? "must have " + question.vip().address() + " to reply directly"
+                                        : "must reply through this host")));
         step(
                 "next hop",
                 prediction
@@ -278,8 +278,8 @@ final class Explainer {
             case HASH -> "by the hash of addresses and ports";
             case CLIENT -> "by the hash of the client's address";
             case STORED -> "where this client is stored";
-            case TURN -> "whose turn is next";
-            case RECORD -> "which the last connection from this port had";
+            case TURN -> "which is next in the round robin";
+            case RECORD -> "which the last connection from this port used";
             case LOAD -> "which has the fewest connections for its weight now";
         };
     }

@@ -202,7 +202,7 @@ class AccessTest {
                 HttpResponse<String> answer = rig.get(path);
                 assertThat(answer.statusCode()).as(path).isEqualTo(403);
                 assertThat(Rig.json(answer).path("error").asText())
-                        .contains("127.0.0.1 is another one; set an :api-key-file under :admin-api");
+                        .contains("127.0.0.1 is another host; set an :api-key-file under :admin-api");
             }
             assertThat(rig.refused.counts()).containsEntry("foreign_address", 5L);
         }

@@ -144,7 +144,7 @@ class TrustedCertificatesTest {
                     .isEqualTo(ExitCode.UNSUPPORTED);
             assertThat(err.toString())
                     .isEqualTo("weir: the node at " + node.admin.url()
-                            + " refuses: this key may only read; use the full one\n");
+                            + " refuses: this key is read-only; use the full key\n");
         }
     }
 }

@@ -100,12 +100,12 @@ class TypedFilesTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "rsa.crt | rsa-other.key | the TLS key DIR/rsa-other.key does not belong to the certificate DIR/rsa.crt: it is the key of another one",
-                "ec.crt | ec-other.key | the TLS key DIR/ec-other.key does not belong to the certificate DIR/ec.crt: it is the key of another one",
-                "ed25519.crt | ed25519-other.key | the TLS key DIR/ed25519-other.key does not belong to the certificate DIR/ed25519.crt: it is the key of another one",
-                "rsa.crt | ec.key | the TLS key DIR/ec.key is no RSA key, which its certificate has",
+                "rsa.crt | rsa-other.key | the TLS key DIR/rsa-other.key does not belong to the certificate DIR/rsa.crt: use that certificate's key",
+                "ec.crt | ec-other.key | the TLS key DIR/ec-other.key does not belong to the certificate DIR/ec.crt: use that certificate's key",
+                "ed25519.crt | ed25519-other.key | the TLS key DIR/ed25519-other.key does not belong to the certificate DIR/ed25519.crt: use that certificate's key",
+                "rsa.crt | ec.key | the TLS key DIR/ec.key does not have the type of its certificate's key, RSA",
                 "chain-turned.pem | rsa.key | the TLS key DIR/rsa.key belongs to a later certificate in DIR/chain-turned.pem: put that one first",
-                "rsa.key | rsa.crt | the TLS certificate DIR/rsa.key holds none, but a key: are :cert and :key swapped?",
+                "rsa.key | rsa.crt | the TLS certificate DIR/rsa.key contains no certificate, only a key: are :cert and :key swapped?",
                 "rsa.crt | rsa.crt | the TLS key DIR/rsa.crt has no 'BEGIN PRIVATE KEY': name the PEM file that has the key",
                 "rsa.crt | old.key | the TLS key DIR/old.key has no 'BEGIN PRIVATE KEY': convert it with openssl pkcs8 -topk8 -nocrypt -in DIR/old.key",
             })

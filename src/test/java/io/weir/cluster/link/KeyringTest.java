@@ -81,7 +81,7 @@ class KeyringTest {
                 "password|line 1: no key",
                 "0011|line 1: no key",
                 "'\n" + HEX + "00'|line 2: no key",
-                "'" + HEX + "\n" + BASE64 + "'|line 2: the same key again"
+                "'" + HEX + "\n" + BASE64 + "'|line 2: duplicate key"
             })
     void an_invalid_keyring_is_refused_with_the_line_number_but_not_the_content(String text, String why) {
         assertThatThrownBy(() -> Keyring.parse("the keyring F", text))

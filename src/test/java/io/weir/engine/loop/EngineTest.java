@@ -94,7 +94,7 @@ class EngineTest {
                 .isCompletedWithValueMatching(snapshot -> snapshot.proxies().size() == 2);
         assertThat(other)
                 .isCompletedWithValueMatching(snapshot -> snapshot.proxies().size() == 2);
-        assertThat(same.exceptionNow()).hasMessage("there is a proxy 'web' already");
+        assertThat(same.exceptionNow()).hasMessage("proxy 'web' already exists");
     }
 
     @Test

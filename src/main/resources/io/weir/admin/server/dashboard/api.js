@@ -54,7 +54,7 @@ export async function call(method, path, body) {
   try {
     return await response.json();
   } catch {
-    throw new Silent('its answer was cut off');
+    throw new Silent('its response was cut off');
   }
 }
 

@@ -53,7 +53,7 @@ function fillDrain(element, row, aged, isLive, nodes) {
   const elapsed = drain['elapsed-ms'] + (isRunning && isLive ? aged : 0);
   const time = isRunning ? `${span(elapsed)} of ${span(drain['timeout-ms'])}` : `took ${span(elapsed)}`;
   const peers = drain['uncounted-peers'].map((id) => nodes[id]?.name ?? id);
-  const uncounted = peers.length > 0 ? ` (without those at ${peers.join(', ')}, not counted yet)` : '';
+  const uncounted = peers.length > 0 ? ` (not yet counting those on ${peers.join(', ')})` : '';
   say(foot.firstChild, `${plural(left, 'connection')} left of ${drain['initial-connections']}${uncounted}, ${time}`);
   if (head.childElementCount > 1) head.lastChild.disabled = !isLive;
 }
@@ -66,7 +66,7 @@ function fillCircuit(element, row, aged) {
   const circuit = row.circuit;
   const [head, why, since] = element.children;
   mark(element, 'data-tone', circuit.held ? 'note' : circuit.state === 'open' ? 'bad' : 'warn');
-  say(head.lastChild, circuit.held ? 'open, by hand' : circuit.state);
+  say(head.lastChild, circuit.held ? 'forced open' : circuit.state);
   say(why, circuit.why);
   say(since, circuit['since-ms'] === null ? '' : `for ${span(circuit['since-ms'] + aged)}`);
 }

@@ -10,11 +10,11 @@ const FALLBACK = 'source routes or default target';
 const OUTCOMES = {
   routed: ['A route has the name.', 'the SNI route'],
   unknown_name: ['No route has the name.', FALLBACK],
-  no_name: ['The client asked for no name, as for an IP address.', FALLBACK],
-  unreadable: ['The hello is malformed, or its name comes too late.', FALLBACK],
+  no_name: ['The client sent no server name, as when it connects to an IP address.', FALLBACK],
+  unreadable: ['The hello is malformed, or the server name is too far into it.', FALLBACK],
   not_tls: ['The client uses another protocol.', FALLBACK],
   silent: ['The client sent nothing in time.', FALLBACK],
-  incomplete: ['The hello began, and its name did not come in time.', FALLBACK],
+  incomplete: ['The hello began, but the server name did not arrive in time.', FALLBACK],
   abandoned: ['The client gave up first.', 'no target'],
   evicted: ['Too many hellos were waiting, so a newer one evicted this one.', 'no target'],
 };
@@ -34,7 +34,7 @@ function build() {
       lines('Outcome', 'wide', (row) => row.outcome, (row) => OUTCOMES[row.outcome]?.[0] ?? ''),
       lines('Proxy', '', (row) => row['proxy-name']),
       lines('Connections', 'number', (row) => count(row.connections)),
-      lines('Went to', '', (row) => OUTCOMES[row.outcome]?.[1] ?? ''),
+      lines('Routed to', '', (row) => OUTCOMES[row.outcome]?.[1] ?? ''),
     ],
     perPage: 12,
     empty: 'None yet.',

@@ -22,19 +22,19 @@ const OUTAGES = {
   role_unknown: 'No VRRP state from keepalived',
   health_disputed: 'Nodes disagree about a target',
   state_not_stored: 'Drains would not survive a restart',
-  access_log_loss: 'The access log loses lines',
+  access_log_loss: 'The access log is losing lines',
   reload_failed: 'The last reload failed',
   config_differs: 'The nodes’ configurations differ',
   config_unsaved: 'Changes are not in the file',
   revision_refused: 'This node runs an earlier revision',
   revision_fork: 'A revision was discarded after a split',
-  revision_unconfirmed: 'A revision waits for its confirmation',
+  revision_unconfirmed: 'A revision is waiting for confirmation',
 };
 
 function* ofNode(seen) {
   const status = seen.status;
   if (!status.synchronised) {
-    yield problem('bad', 'node', 'The configuration is not fully applied', status['last-error'] ?? 'a change is under way');
+    yield problem('bad', 'node', 'The configuration is not fully applied', status['last-error'] ?? 'a change is in progress');
   } else if (status['last-error']) {
     yield problem('warn', 'node', 'An error persists', status['last-error']);
   }
@@ -67,7 +67,7 @@ function* ofCluster(seen) {
   if (cluster === null || cluster.status === 'disabled') return;
   if (cluster.trouble !== null) {
     const isOut = cluster.status === 'stood-back';
-    const title = isOut ? 'This node takes no part in the cluster' : 'This node is alone in the cluster';
+    const title = isOut ? 'This node is excluded from the cluster' : 'This node is alone in the cluster';
     yield problem(isOut ? 'bad' : 'warn', 'cluster', title, cluster.trouble);
   }
   for (const node of Object.values(seen.nodes)) {
@@ -94,7 +94,7 @@ function* ofGroups(seen) {
   for (const rows of groupsOf(seen.rows)) {
     const { proxy, where } = rows[0];
     if (rows.every((row) => row.weight === 0)) {
-      yield { ...problem('bad', `none ${rows[0].group}`, `${where}: no target takes new connections`, rows.length === 1 ? 'the one target is out' : `all ${plural(rows.length, 'target')} are out`), find: proxy };
+      yield { ...problem('bad', `none ${rows[0].group}`, `${where}: no target takes new connections`, rows.length === 1 ? 'the only target is unavailable' : `all ${plural(rows.length, 'target')} are unavailable`), find: proxy };
     } else if (rows.some((row) => row.state.name === 'failing')) {
       const causes = [...new Set(rows.map(causeOf).filter(Boolean))].slice(0, CAUSES).join('; ');
       const title = `${where}: all targets fail, so they keep their configured weights`;

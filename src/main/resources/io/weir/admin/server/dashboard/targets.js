@@ -118,7 +118,7 @@ function columns(act) {
     },
   };
   const open = lines('Open', 'number', (row) => (row.active === null || !row.isLive ? NOTHING : count(row.active)));
-  const health = lines('Health, and why this weight', 'why wide', (row) => [healthOf(row), errorOf(row)].filter(Boolean).join(': '), reasonOf);
+  const health = lines('Health and weight reason', 'why wide', (row) => [healthOf(row), errorOf(row)].filter(Boolean).join(': '), reasonOf);
   return [proxy, target, state, weight, open, rates, failed, health, ...(act ? [actions(act)] : [])];
 }
 
@@ -129,7 +129,7 @@ const reasonOf = (row) => (row.isReasonObvious ? '' : row.reason);
 function healthOf(row) {
   const word = row.status === 'unknown' ? 'not checked' : row.status;
   const since = row.since === null ? '' : ` for ${span(row.since + row.aged)}`;
-  return row.forced === null ? word + since : `forced ${row.forced ? 'up' : 'down'}; checks say ${word}`;
+  return row.forced === null ? word + since : `forced ${row.forced ? 'up' : 'down'}; health check: ${word}`;
 }
 
 function errorOf(row) {
