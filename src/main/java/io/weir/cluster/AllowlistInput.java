@@ -67,8 +67,8 @@ final class AllowlistInput implements ObjectInput {
         }
         try {
             object.readExternal(this);
-        } catch (ClassNotFoundException | ClassCastException wrong) {
-            throw new IllegalArgumentException("a field of a message has the wrong type", wrong);
+        } catch (ClassNotFoundException | ClassCastException wrongType) {
+            throw new IllegalArgumentException("a field of a message has the wrong type", wrongType);
         }
         if (object instanceof Message message) {
             MessageAllowlist.requireValid(message, outer.type);

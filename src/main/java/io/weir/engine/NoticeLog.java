@@ -42,7 +42,7 @@ public final class NoticeLog {
 
     private static void write(Notice notice) {
         Line line = line(notice);
-        if (line.isBad()) {
+        if (line.isWarning()) {
             LOG.warn(line.text());
         } else if (!line.text().isEmpty()) {
             LOG.info(line.text());
@@ -50,13 +50,14 @@ public final class NoticeLog {
     }
 
     /** A log line. An empty text means that nothing is logged. */
-    record Line(boolean isBad, String text) {}
+    record Line(boolean isWarning, String text) {}
 
     static Line line(Notice notice) {
         return switch (notice) {
             case Notice.HealthNotice(var target, var status, var error) -> {
-                boolean isBad = status == HealthTrack.Status.UNHEALTHY;
-                yield new Line(isBad, "target " + target + " is " + word(status) + (isBad ? because(error) : ""));
+                boolean isWarning = status == HealthTrack.Status.UNHEALTHY;
+                yield new Line(
+                        isWarning, "target " + target + " is " + word(status) + (isWarning ? because(error) : ""));
             }
             case Notice.ForcedNotice(var target, var healthy) ->
                 new Line(
@@ -65,8 +66,9 @@ public final class NoticeLog {
                                 + healthy.map(is -> " is declared " + (is ? "healthy" : "unhealthy"))
                                         .orElse(" follows its health checks again"));
             case Notice.CircuitNotice(var target, var from, var to) -> {
-                boolean isBad = to.state() == CircuitStatus.State.OPEN;
-                yield new Line(isBad, "circuit of target " + target + " is " + word(to.state()) + because(to.why()));
+                boolean isWarning = to.state() == CircuitStatus.State.OPEN;
+                yield new Line(
+                        isWarning, "circuit of target " + target + " is " + word(to.state()) + because(to.why()));
             }
             case Notice.DrainNotice(var target, var status)
             when status.timeout().isZero() && status.state() == DrainStatus.State.DRAINING ->
@@ -75,9 +77,9 @@ public final class NoticeLog {
                         "target " + target + " is replaced by a backup, and stays out until 'weir undrain "
                                 + target.endpoint() + "'");
             case Notice.DrainNotice(var target, var status) -> {
-                boolean isBad = status.state() == DrainStatus.State.TIMEOUT;
+                boolean isWarning = status.state() == DrainStatus.State.TIMEOUT;
                 yield new Line(
-                        isBad,
+                        isWarning,
                         "drain of target " + target + ": " + word(status.state()) + ", " + status.current() + " of "
                                 + Plural.of(status.initial(), "connection") + " left");
             }

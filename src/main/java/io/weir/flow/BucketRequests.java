@@ -30,7 +30,7 @@ final class BucketRequests {
      */
     private static final class Backoff {
 
-        private static final long LONGEST_NANOS = Duration.ofSeconds(160).toNanos();
+        private static final long MAX_DELAY_NANOS = Duration.ofSeconds(160).toNanos();
 
         private final BitSet buckets = new BitSet();
         private final long shortest;
@@ -59,7 +59,7 @@ final class BucketRequests {
                 buckets.andNot(sent);
                 BitSet fresh = (BitSet) taken.clone();
                 fresh.andNot(last);
-                pause = fresh.isEmpty() ? Math.min(pause * 2, LONGEST_NANOS) : shortest * 2;
+                pause = fresh.isEmpty() ? Math.min(pause * 2, MAX_DELAY_NANOS) : shortest * 2;
                 last = taken;
             }
         }

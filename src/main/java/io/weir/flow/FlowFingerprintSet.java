@@ -198,7 +198,7 @@ final class FlowFingerprintSet {
 
     /** An array of longs. Large arrays are stored off-heap, so that the heap does not grow with the flow count. */
     private static final class Slots {
-        private static final int MOST_ON_HEAP = 1 << 15;
+        private static final int MAX_ON_HEAP = 1 << 15;
 
         final int length;
         private final Optional<Arena> arena;
@@ -206,7 +206,7 @@ final class FlowFingerprintSet {
 
         Slots(int length) {
             this.length = length;
-            this.arena = length > MOST_ON_HEAP ? Optional.of(Arena.ofShared()) : Optional.empty();
+            this.arena = length > MAX_ON_HEAP ? Optional.of(Arena.ofShared()) : Optional.empty();
             this.memory = arena.map(outside -> outside.allocate((long) length * Long.BYTES, Long.BYTES)
                             .asByteBuffer()
                             .order(ByteOrder.nativeOrder())

@@ -121,9 +121,9 @@ final class OrphanedFlows {
         claim(owner, flow -> isOwnShare(flow, heirs.getOrDefault(flow.kind(), List.of())));
     }
 
-    private void claim(NodeId owner, Predicate<FlowRecord> mine) {
+    private void claim(NodeId owner, Predicate<FlowRecord> isOwn) {
         if (shadows.count(owner) > 0) {
-            shadows.claim(owner, mine);
+            shadows.claim(owner, isOwn);
         }
     }
 
@@ -136,8 +136,8 @@ final class OrphanedFlows {
         long identity = FlowFingerprint.identity(FlowFingerprint.of(flow, 0));
         long own = score(identity, self);
         return heirs.stream().noneMatch(other -> {
-            long theirs = score(identity, other);
-            return theirs > own || theirs == own && other.compareTo(self) < 0;
+            long otherScore = score(identity, other);
+            return otherScore > own || otherScore == own && other.compareTo(self) < 0;
         });
     }
 

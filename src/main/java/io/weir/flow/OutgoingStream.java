@@ -19,7 +19,7 @@ import java.util.Deque;
 final class OutgoingStream {
 
     /** The limit for queued and unacknowledged bytes. It is enough for ten seconds at 10,000 events per second. */
-    static final int MOST_BYTES = 2 << 20;
+    static final int MAX_UNACKNOWLEDGED_BYTES = 2 << 20;
 
     /** A flow table scan pauses at this many unacknowledged frames, so that new events do not queue behind it. */
     private static final int WINDOW = 4;
@@ -339,7 +339,7 @@ final class OutgoingStream {
     }
 
     private void enqueue(byte[] frame, int events, long oldest, long now) {
-        if (underwayBytes + frame.length > MOST_BYTES) {
+        if (underwayBytes + frame.length > MAX_UNACKNOWLEDGED_BYTES) {
             restart(now);
             return;
         }

@@ -43,7 +43,7 @@ public interface Shadows {
      * flow starts with its full timeout and causes an open event. If this node already has the flow, the replica is
      * just removed. Returns the number of flows that were taken over.
      */
-    long claim(NodeId owner, Predicate<FlowRecord> mine);
+    long claim(NodeId owner, Predicate<FlowRecord> isOwn);
 
     /** Removes all replicated flows of a peer that will not return, and returns their number. */
     long forget(NodeId owner);

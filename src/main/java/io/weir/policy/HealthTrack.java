@@ -40,15 +40,15 @@ public record HealthTrack(HealthCheck check, Status status, int successes, int f
             return this;
         }
         int good = success ? Math.addExact(successes, 1) : 0;
-        int bad = success ? 0 : Math.addExact(failures, 1);
+        int failureCount = success ? 0 : Math.addExact(failures, 1);
         boolean isFirst = status == Status.UNKNOWN;
         if (status != Status.HEALTHY && good >= (isFirst ? 1 : check.healthyThreshold())) {
-            return new HealthTrack(check, Status.HEALTHY, good, bad, OptionalLong.of(now));
+            return new HealthTrack(check, Status.HEALTHY, good, failureCount, OptionalLong.of(now));
         }
-        if (status != Status.UNHEALTHY && bad >= (isFirst ? 1 : check.unhealthyThreshold())) {
-            return new HealthTrack(check, Status.UNHEALTHY, good, bad, OptionalLong.of(now));
+        if (status != Status.UNHEALTHY && failureCount >= (isFirst ? 1 : check.unhealthyThreshold())) {
+            return new HealthTrack(check, Status.UNHEALTHY, good, failureCount, OptionalLong.of(now));
         }
-        return new HealthTrack(check, status, good, bad, since);
+        return new HealthTrack(check, status, good, failureCount, since);
     }
 
     /** Applies new check settings. The status is kept, unless checking is being switched on or off. */

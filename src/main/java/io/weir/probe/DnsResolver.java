@@ -67,7 +67,7 @@ public final class DnsResolver implements NameResolver {
         Name name;
         try {
             name = Name.fromString(host);
-        } catch (TextParseException bad) {
+        } catch (TextParseException invalid) {
             Result nothing = new Result.Nothing("'" + host + "' is not a valid host name");
             return CompletableFuture.completedFuture(new Answer(nothing, nothing));
         }
@@ -92,7 +92,8 @@ public final class DnsResolver implements NameResolver {
 
     private static Result fixed(List<IpAddress> addresses, Family family) {
         return NameResolver.of(
-                addresses.stream().filter(address -> address.family() == family).toList(), "the hosts file has no such address");
+                addresses.stream().filter(address -> address.family() == family).toList(),
+                "the hosts file has no such address");
     }
 
     private synchronized LookupSession session() {

@@ -76,7 +76,7 @@ final class HttpHead {
         }
 
         @Override
-        public int read(byte[] buffer, int offset, int most) throws IOException {
+        public int read(byte[] buffer, int offset, int maxBytes) throws IOException {
             StringBuilder line = new StringBuilder();
             while (left == 0) {
                 int next = in.read();
@@ -87,7 +87,7 @@ final class HttpHead {
                     return -1;
                 }
             }
-            int read = in.read(buffer, offset, Math.min(most, left));
+            int read = in.read(buffer, offset, Math.min(maxBytes, left));
             left -= Math.max(0, read);
             return read;
         }

@@ -24,7 +24,7 @@ record NamedAddresses(SortedMap<IpAddress, Integer> missed, List<IpAddress> used
     /** An address is forgotten when it has been missing from more than this many consecutive DNS answers. */
     static final int MEMORY = 10;
 
-    private static final int MOST_REMEMBERED = 4 * DnsCacheFile.MAX_ADDRESSES;
+    private static final int MAX_REMEMBERED = 4 * DnsCacheFile.MAX_ADDRESSES;
 
     static NamedAddresses of(Collection<IpAddress> addresses) {
         return NONE.after(addresses, true);
@@ -38,7 +38,7 @@ record NamedAddresses(SortedMap<IpAddress, Integer> missed, List<IpAddress> used
         answer.forEach(address -> next.put(address, 0));
         for (Map.Entry<IpAddress, Integer> known : missed.entrySet()) {
             int times = known.getValue() + 1;
-            if (times <= MEMORY && next.size() < MOST_REMEMBERED) {
+            if (times <= MEMORY && next.size() < MAX_REMEMBERED) {
                 next.putIfAbsent(known.getKey(), times);
             }
         }

@@ -105,10 +105,10 @@ final class Schedule<K> {
 
     /** Schedules a task's next run, skipping any run that jitter could move into the past. */
     private void advance(Entry<K> entry, long now) {
-        double most = jitter * entry.interval;
-        long missed = Math.max(0, Math.floorDiv(now + (long) most - entry.regular, entry.interval) + 1);
+        double maxJitter = jitter * entry.interval;
+        long missed = Math.max(0, Math.floorDiv(now + (long) maxJitter - entry.regular, entry.interval) + 1);
         entry.regular += missed * entry.interval;
-        entry.due = entry.regular + (long) (most * (2 * random.nextDouble() - 1));
+        entry.due = entry.regular + (long) (maxJitter * (2 * random.nextDouble() - 1));
     }
 
     /**

@@ -214,7 +214,7 @@ final class AccessLogWriter implements AutoCloseable {
 
     private static String describe(IOException failed) {
         return switch (failed) {
-            case UntrustedFileException theirs -> String.valueOf(theirs.getMessage());
+            case UntrustedFileException untrusted -> String.valueOf(untrusted.getMessage());
             case AccessDeniedException denied ->
                 "weir's user may not write to " + denied.getFile() + ": give the directory to that user (chown), or set"
                         + " another :path";

@@ -20,7 +20,7 @@ import java.util.Optional;
 final class RotatingFile implements AutoCloseable {
 
     /** The number of bytes at the end of the file that are searched for the last complete line. */
-    private static final int LONGEST_LINE = 65536;
+    private static final int MAX_LINE_BYTES = 65536;
 
     private final Path path;
     private final long maxBytes;
@@ -104,7 +104,7 @@ final class RotatingFile implements AutoCloseable {
     /** Removes an incomplete last line, which a killed process may have left. */
     private static void endWithWholeLine(FileChannel channel) throws IOException {
         long size = channel.size();
-        ByteBuffer tail = ByteBuffer.allocate((int) Math.min(size, LONGEST_LINE));
+        ByteBuffer tail = ByteBuffer.allocate((int) Math.min(size, MAX_LINE_BYTES));
         while (tail.hasRemaining() && channel.read(tail, size - tail.remaining()) > 0) {
             // keep reading until the buffer is full
         }
@@ -112,7 +112,7 @@ final class RotatingFile implements AutoCloseable {
         while (end > 0 && tail.get(end - 1) != '\n') {
             end--;
         }
-        if (end > 0 || size <= LONGEST_LINE) {
+        if (end > 0 || size <= MAX_LINE_BYTES) {
             channel.truncate(size - tail.position() + end);
         }
         channel.position(channel.size());

@@ -198,7 +198,7 @@ class FlowExchangeTest {
             if (i % 1_000 == 0) {
                 nodes.step();
                 assertThat(nodes.status(one).peers().get(two.id).underwayBytes())
-                        .isLessThanOrEqualTo(OutgoingStream.MOST_BYTES);
+                        .isLessThanOrEqualTo(OutgoingStream.MAX_UNACKNOWLEDGED_BYTES);
             }
         }
         assertThat(nodes.status(one).unprotected()).isEqualTo(120_000);

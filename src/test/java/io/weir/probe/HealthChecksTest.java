@@ -329,7 +329,8 @@ class HealthChecksTest {
                     server.endpoint(),
                     check(Type.HTTP, "/", Optional.empty(), Optional.empty(), false, Duration.ofMinutes(1))));
             checks.close();
-            assertThat(answer.get(30, TimeUnit.SECONDS)).isEqualTo(new CheckResult.NotMade("health checks have been stopped"));
+            assertThat(answer.get(30, TimeUnit.SECONDS))
+                    .isEqualTo(new CheckResult.NotMade("health checks have been stopped"));
             assertThat(checks.tcp(server.endpoint(), AMPLE)).isInstanceOf(CheckResult.NotMade.class);
         }
     }

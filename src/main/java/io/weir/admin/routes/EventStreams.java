@@ -108,7 +108,8 @@ public final class EventStreams implements AutoCloseable {
     private void write(HttpServletResponse response, Set<String> kinds) {
         if (open.incrementAndGet() > STREAMS) {
             open.decrementAndGet();
-            throw HttpErrors.unavailable("too-many-streams", "more than " + STREAMS + " event streams are open; close one");
+            throw HttpErrors.unavailable(
+                    "too-many-streams", "more than " + STREAMS + " event streams are open; close one");
         }
         try (Sources sources = new Sources(kinds)) {
             response.setContentType("text/event-stream");

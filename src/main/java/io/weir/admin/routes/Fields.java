@@ -12,7 +12,7 @@ import java.util.Optional;
 final class Fields {
 
     private final Map<String, Object> left = new HashMap<>();
-    private final List<Detail> wrong = new ArrayList<>();
+    private final List<Detail> errors = new ArrayList<>();
     private final List<String> known = new ArrayList<>();
 
     /** @throws HttpError if the body is not an object */
@@ -38,7 +38,7 @@ final class Fields {
         if (take(name).orElse("") instanceof Boolean flag) {
             return flag;
         }
-        wrong.add(new Detail(name, "write true or false"));
+        errors.add(new Detail(name, "write true or false"));
         return false;
     }
 
@@ -48,7 +48,7 @@ final class Fields {
         if (value.isPresent() && value.get() instanceof String text && !text.isBlank()) {
             return Optional.of(text);
         }
-        value.ifPresent(found -> wrong.add(new Detail(name, allowed)));
+        value.ifPresent(found -> errors.add(new Detail(name, allowed)));
         return Optional.empty();
     }
 
@@ -56,7 +56,7 @@ final class Fields {
     String requiredText(String name, String allowed) {
         if (!left.containsKey(name)) {
             known.add(name);
-            wrong.add(new Detail(name, "is missing; " + allowed));
+            errors.add(new Detail(name, "is missing; " + allowed));
             return "";
         }
         return text(name, allowed).orElse("");
@@ -67,8 +67,8 @@ final class Fields {
         String allowed = "write one of " + String.join(", ", words);
         String word = requiredText(name, allowed);
         if (!words.contains(word)
-                && wrong.stream().noneMatch(detail -> detail.path().equals(name))) {
-            wrong.add(new Detail(name, allowed));
+                && errors.stream().noneMatch(detail -> detail.path().equals(name))) {
+            errors.add(new Detail(name, allowed));
         }
         return words.contains(word) ? word : words.getFirst();
     }
@@ -80,7 +80,7 @@ final class Fields {
                 && list.stream().allMatch(item -> item instanceof String text && !text.isBlank())) {
             return list.stream().map(String::valueOf).toList();
         }
-        wrong.add(new Detail(name, allowed));
+        errors.add(new Detail(name, allowed));
         return List.of();
     }
 
@@ -92,7 +92,7 @@ final class Fields {
         boolean whole = value.get() instanceof Integer || value.get() instanceof Long;
         long number = whole ? ((Number) value.get()).longValue() : min - 1;
         if (number < min || number > max) {
-            wrong.add(new Detail(name, "write a whole number, " + min + " to " + max));
+            errors.add(new Detail(name, "write a whole number, " + min + " to " + max));
             return Optional.empty();
         }
         return Optional.of(number);
@@ -101,7 +101,7 @@ final class Fields {
     /** Reads a required integer. If it is missing or invalid, records an error and returns {@code min}. */
     int requiredWhole(String name, int min, int max) {
         if (!left.containsKey(name)) {
-            wrong.add(new Detail(name, "is missing; write a whole number, " + min + " to " + max));
+            errors.add(new Detail(name, "is missing; write a whole number, " + min + " to " + max));
         }
         return whole(name, min, max).map(Long::intValue).orElse(min);
     }
@@ -111,9 +111,9 @@ final class Fields {
         left.keySet().stream()
                 .sorted()
                 .forEach(name ->
-                        wrong.add(new Detail(name, "unknown key; the known ones are " + String.join(", ", known))));
-        if (!wrong.isEmpty()) {
-            throw HttpError.invalid(wrong);
+                        errors.add(new Detail(name, "unknown key; the known ones are " + String.join(", ", known))));
+        if (!errors.isEmpty()) {
+            throw HttpError.invalid(errors);
         }
     }
 }

@@ -11,7 +11,7 @@ import java.util.Optional;
 /** HTTP routes for the session persistence table, which maps clients to servers. */
 public record PersistenceRoutes(ManagedNode node) {
     private static final int LISTED = 1000;
-    private static final int MOST_LISTED = 100_000;
+    private static final int MAX_LISTED = 100_000;
 
     /** @param expiresSec seconds until the entry expires, unless a connection of the client renews it */
     public record StoredClientView(String group, String client, String server, long expiresSec) {}
@@ -25,7 +25,7 @@ public record PersistenceRoutes(ManagedNode node) {
         return List.of(
                 filtered(Route.get("persistence", "List stored clients and their servers"))
                         .needs(Route.Access.CLIENTS)
-                        .query("limit", "1 to " + MOST_LISTED + "; default " + LISTED, int.class)
+                        .query("limit", "1 to " + MAX_LISTED + "; default " + LISTED, int.class)
                         .returns(StoredClientsView.class, this::list),
                 filtered(Route.delete("persistence", "Clear stored clients on all nodes; open connections continue"))
                         .query("all", "must be true if no filter is given", boolean.class)
@@ -39,7 +39,7 @@ public record PersistenceRoutes(ManagedNode node) {
     }
 
     private StoredClientsView list(Request request) {
-        int limit = request.wholeQuery("limit", 1, MOST_LISTED).orElse(LISTED);
+        int limit = request.wholeQuery("limit", 1, MAX_LISTED).orElse(LISTED);
         Persistence.Filter filter = filter(request);
         request.admitRows();
         List<Persistence.Entry> entries = node.persistence().list(filter);

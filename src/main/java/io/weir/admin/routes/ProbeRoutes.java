@@ -127,7 +127,8 @@ public record ProbeRoutes(ManagedNode node) {
                 proxy.map(name -> configured(name, target)).orElseGet(() -> new Probe(target, HealthCheck.DEFAULT));
         HealthCheck check = ConfigCodec.checked(() -> ConfigParts.healthCheck(keys, base.check()));
         if (check.type() == Type.COMMAND) {
-            throw HttpError.invalid("type", "a command check runs only for a configured target: POST to that target's check path");
+            throw HttpError.invalid(
+                    "type", "a command check runs only for a configured target: POST to that target's check path");
         }
         if (check.type() == Type.NONE) {
             throw HttpError.invalid("type", "write a kind of check, such as tcp or http");

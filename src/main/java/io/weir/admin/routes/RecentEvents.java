@@ -22,11 +22,11 @@ final class RecentEvents {
 
     synchronized void add(EventView event) {
         boolean isRoute = event.kind().equals(EventView.ROUTES);
-        Deque<EventView> alike = isRoute ? routes : others;
+        Deque<EventView> sameKind = isRoute ? routes : others;
         latest.addFirst(event);
-        alike.addFirst(event);
-        if (alike.size() > (isRoute ? KEPT_ROUTES : KEPT)) {
-            latest.removeLastOccurrence(alike.removeLast());
+        sameKind.addFirst(event);
+        if (sameKind.size() > (isRoute ? KEPT_ROUTES : KEPT)) {
+            latest.removeLastOccurrence(sameKind.removeLast());
         }
     }
 

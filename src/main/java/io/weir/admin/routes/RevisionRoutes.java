@@ -23,7 +23,7 @@ import java.util.TreeMap;
 public record RevisionRoutes(ManagedNode node) {
 
     private static final String DRY_RUN = "dry-run";
-    private static final int LONGEST_CONFIRM_SEC = 86_400;
+    private static final int MAX_CONFIRM_SEC = 86_400;
 
     /**
      * @param state {@code running}, {@code refused} or {@code earlier}. After a network partition, two revisions can
@@ -156,7 +156,7 @@ public record RevisionRoutes(ManagedNode node) {
                 fields.text("name", "write a name for errors and the history").orElse("the text"),
                 fields.requiredText("text", "write a configuration in EDN"),
                 fields.text("parent", "write the number or id of a revision"),
-                fields.whole("confirm-sec", 1, LONGEST_CONFIRM_SEC).orElse(0L).intValue());
+                fields.whole("confirm-sec", 1, MAX_CONFIRM_SEC).orElse(0L).intValue());
         fields.close();
         request.admitReload();
         return answer(of(node).apply(draft, request.flag(DRY_RUN)));

@@ -55,7 +55,9 @@ record SniRouteRoutes(ManagedNode node) {
         SniRoute route = sent(request);
         if (!route.hostname().equals(hostname)) {
             throw HttpError.invalid(
-                    "sni-hostname", "the path names " + hostname + "; use the same name in the body, or add a route for the other name");
+                    "sni-hostname",
+                    "the path names " + hostname
+                            + "; use the same name in the body, or add a route for the other name");
         }
         if (route.group().targets().size() > addressed(request).targets().size()) {
             ProxyRoutes.requireHeap(node, HeapNeed.of(route.group(), node.settings()));

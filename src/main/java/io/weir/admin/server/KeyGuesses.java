@@ -56,21 +56,21 @@ final class KeyGuesses {
     private static final class Guesser {
 
         private final RequestRate rate;
-        private final Deque<ByteBuffer> wrong = new ArrayDeque<>();
+        private final Deque<ByteBuffer> wrongKeys = new ArrayDeque<>();
 
         Guesser(long now) {
             this.rate = new RequestRate(PER_SECOND, BURST, now);
         }
 
         boolean mayTry(ByteBuffer key, long now) {
-            return wrong.contains(key) || rate.hasRoom(now);
+            return wrongKeys.contains(key) || rate.hasRoom(now);
         }
 
         void add(ByteBuffer key, long now) {
-            if (!wrong.contains(key) && rate.allows(now)) {
-                wrong.addFirst(key);
-                if (wrong.size() > BURST) {
-                    wrong.removeLast();
+            if (!wrongKeys.contains(key) && rate.allows(now)) {
+                wrongKeys.addFirst(key);
+                if (wrongKeys.size() > BURST) {
+                    wrongKeys.removeLast();
                 }
             }
         }

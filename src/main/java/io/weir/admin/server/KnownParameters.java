@@ -23,18 +23,18 @@ final class KnownParameters {
                 .filter(parameter -> parameter.in().equals("query"))
                 .map(Parameter::name)
                 .toList();
-        List<Detail> wrong = new ArrayList<>();
+        List<Detail> errors = new ArrayList<>();
         query.forEach((name, values) -> {
             if (!known.contains(name)) {
-                wrong.add(new Detail("?" + name, "unknown parameter \"" + name + "\"; " + suggestion(name, known)));
+                errors.add(new Detail("?" + name, "unknown parameter \"" + name + "\"; " + suggestion(name, known)));
             } else if (values.size() > 1) {
-                wrong.add(new Detail("?" + name, "is given " + values.size() + " times; give it once"));
+                errors.add(new Detail("?" + name, "is given " + values.size() + " times; give it once"));
             } else if (values.getFirst().isBlank()) {
-                wrong.add(new Detail("?" + name, "is empty; give it a value, or leave it out"));
+                errors.add(new Detail("?" + name, "is empty; give it a value, or leave it out"));
             }
         });
-        if (!wrong.isEmpty()) {
-            throw HttpError.invalid(wrong);
+        if (!errors.isEmpty()) {
+            throw HttpError.invalid(errors);
         }
     }
 

@@ -43,7 +43,7 @@ final class FactReader {
 
     /** @throws Frames.MalformedException if the frame is invalid */
     static FactFrame read(byte[] frame) {
-        require(frame.length <= FactWriter.LONGEST + 1_000, "frame is too long");
+        require(frame.length <= FactWriter.MAX_FRAME_BYTES + 1_000, "frame is too long");
         return Frames.parse(frame, in -> new FactReader(in).frame());
     }
 
@@ -121,7 +121,7 @@ final class FactReader {
             case DRAIN -> {
                 HybridTime began = time();
                 long timeout = in.getLong();
-                require(timeout >= 0 && timeout <= LocalDecisions.LONGEST_TIMEOUT.toMillis(), "invalid timeout");
+                require(timeout >= 0 && timeout <= LocalDecisions.MAX_TIMEOUT.toMillis(), "invalid timeout");
                 Optional<HybridTime> undone = Frames.flags(in, 1) == 1 ? Optional.of(time()) : Optional.empty();
                 yield new SharedFact.Drain(began, Duration.ofMillis(timeout), undone);
             }
@@ -150,7 +150,7 @@ final class FactReader {
     }
 
     private String line() {
-        String line = Frames.text(in, FactWriter.LONGEST_TEXT);
+        String line = Frames.text(in, FactWriter.MAX_TEXT_BYTES);
         require(line.chars().noneMatch(Character::isISOControl), "invalid line of text");
         return line;
     }

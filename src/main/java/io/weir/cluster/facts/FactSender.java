@@ -73,7 +73,7 @@ record FactSender(
         long difference = store.digest().difference(digest.buckets());
         List<AgedFact> facts = new ArrayList<>(store.in(difference, clock.now()));
         digest.unconfirmed().forEach(key -> store.confirmed(key, clock.now()).ifPresent(facts::add));
-        List<byte[]> frames = new ArrayList<>(FactWriter.facts(facts, FactWriter.LONGEST));
+        List<byte[]> frames = new ArrayList<>(FactWriter.facts(facts, FactWriter.MAX_FRAME_BYTES));
         if (difference != 0) {
             frames.add(FactWriter.wanted(difference));
         }
@@ -82,6 +82,6 @@ record FactSender(
     }
 
     void answer(NodeId peer, FactFrame.Wanted wanted, ClockReading clock) {
-        network.sendAll(peer, FactWriter.facts(store.in(wanted.buckets(), clock.now()), FactWriter.LONGEST));
+        network.sendAll(peer, FactWriter.facts(store.in(wanted.buckets(), clock.now()), FactWriter.MAX_FRAME_BYTES));
     }
 }

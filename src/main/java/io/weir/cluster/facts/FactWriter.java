@@ -38,7 +38,7 @@ final class FactWriter {
     static final int EXTENDED_VERSION = 3;
 
     /** Maximum frame size in bytes, safely below 64 KB. */
-    static final int LONGEST = 60_000;
+    static final int MAX_FRAME_BYTES = 60_000;
 
     static final int FACTS = 1;
     static final int DIGEST = 2;
@@ -48,10 +48,10 @@ final class FactWriter {
     static final int RESULTS = 6;
 
     /** Maximum length of an error or reason in bytes. Longer texts are truncated. */
-    static final int LONGEST_TEXT = 240;
+    static final int MAX_TEXT_BYTES = 240;
 
     /** An upper bound for the bytes of one list element: 64-byte names, an address, two timestamps and a text. */
-    private static final int LONGEST_MEMBER = 800;
+    private static final int MAX_MEMBER_BYTES = 800;
 
     private static final int HEAD = 4;
 
@@ -74,7 +74,7 @@ final class FactWriter {
     /** Encodes at least one and at most {@link HealthConflicts#LIMIT} health check results as one frame. */
     static byte[] results(List<Decision.Checked> results) {
         return withExtendedVersion(
-                list(RESULTS, results, LONGEST, FactWriter::result).getFirst());
+                list(RESULTS, results, MAX_FRAME_BYTES, FactWriter::result).getFirst());
     }
 
     private static byte[] withExtendedVersion(byte[] frame) {
@@ -83,7 +83,7 @@ final class FactWriter {
     }
 
     static List<byte[]> counts(List<Count> counts) {
-        return list(COUNTS, counts, LONGEST, FactWriter::count);
+        return list(COUNTS, counts, MAX_FRAME_BYTES, FactWriter::count);
     }
 
     static byte[] digest(FactFrame.Digest digest) {
@@ -92,7 +92,7 @@ final class FactWriter {
                 HEAD
                         + 1
                         + Long.BYTES * (Buckets.COUNT + 1)
-                        + LONGEST_MEMBER * digest.unconfirmed().size());
+                        + MAX_MEMBER_BYTES * digest.unconfirmed().size());
         for (int i = 0; i < Buckets.COUNT; i++) {
             writer.out.putLong(digest.buckets().fingerprint(i));
         }
@@ -118,14 +118,14 @@ final class FactWriter {
 
     /** Hashes the encoded form of an entry, so that all nodes compute the same hash. */
     static long fingerprint(FactKey key, SharedFact fact) {
-        FactWriter writer = new FactWriter(LONGEST_MEMBER);
+        FactWriter writer = new FactWriter(MAX_MEMBER_BYTES);
         writer.key(key);
         writer.fact(fact);
         return Buckets.fingerprint(writer.out.array(), writer.out.position());
     }
 
     static long fingerprint(FactKey key) {
-        FactWriter writer = new FactWriter(LONGEST_MEMBER);
+        FactWriter writer = new FactWriter(MAX_MEMBER_BYTES);
         writer.key(key);
         return Buckets.fingerprint(writer.out.array(), writer.out.position());
     }
@@ -133,11 +133,11 @@ final class FactWriter {
     private static <M> List<byte[]> list(int type, List<M> members, int maxBytes, BiConsumer<FactWriter, M> write) {
         List<byte[]> frames = new ArrayList<>();
         for (int next = 0; next < members.size(); ) {
-            int most = Math.min(maxBytes, HEAD + LONGEST_MEMBER * (members.size() - next));
-            FactWriter writer = head(type, most + LONGEST_MEMBER);
+            int capacity = Math.min(maxBytes, HEAD + MAX_MEMBER_BYTES * (members.size() - next));
+            FactWriter writer = head(type, capacity + MAX_MEMBER_BYTES);
             writer.out.putShort((short) 0);
             int first = next;
-            while (next < members.size() && writer.out.position() < maxBytes - LONGEST_MEMBER) {
+            while (next < members.size() && writer.out.position() < maxBytes - MAX_MEMBER_BYTES) {
                 write.accept(writer, members.get(next++));
             }
             writer.out.putShort(HEAD - 2, (short) (next - first));
@@ -243,7 +243,7 @@ final class FactWriter {
                         : sign)
                 .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
                 .toString();
-        while (line.getBytes(StandardCharsets.UTF_8).length > LONGEST_TEXT) {
+        while (line.getBytes(StandardCharsets.UTF_8).length > MAX_TEXT_BYTES) {
             line = line.substring(0, line.offsetByCodePoints(line.length(), -1));
         }
         return line;

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  */
 final class LocalDecisions {
 
-    static final Duration LONGEST_TIMEOUT = Duration.ofDays(365);
+    static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
     private final NodeId self;
     private HybridClock clock;
@@ -179,7 +179,7 @@ final class LocalDecisions {
     }
 
     static Duration timeout(Decision.Drained drained) {
-        return drained.timeout().compareTo(LONGEST_TIMEOUT) > 0 ? LONGEST_TIMEOUT : drained.timeout();
+        return drained.timeout().compareTo(MAX_TIMEOUT) > 0 ? MAX_TIMEOUT : drained.timeout();
     }
 
     /**

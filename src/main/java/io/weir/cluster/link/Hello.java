@@ -68,7 +68,7 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
         ByteBuffer more = exactly(in, FIXED_BYTES - MAGIC.length - 1);
         Optional<LinkKind> kind = LinkKind.of(more.get());
         int count = Byte.toUnsignedInt(more.get());
-        if (kind.isEmpty() || count > Keyring.MOST) {
+        if (kind.isEmpty() || count > Keyring.MAX_KEYS) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }
         byte[] nonce = new byte[NONCE_BYTES];

@@ -57,11 +57,11 @@ public record Identity(
         public static final Standing UNKNOWN = new Standing(false, List.of(), List.of());
 
         /** The maximum length of the two lists, so that an identity stays within the size limit of older versions. */
-        private static final int MOST_MARKS = 64;
+        private static final int MAX_MARKS = 64;
 
         public Standing {
-            owners = owners.stream().limit(MOST_MARKS).toList();
-            incomplete = incomplete.stream().limit(MOST_MARKS).toList();
+            owners = owners.stream().limit(MAX_MARKS).toList();
+            incomplete = incomplete.stream().limit(MAX_MARKS).toList();
         }
 
         private boolean hasMarks() {

@@ -29,9 +29,9 @@ import java.util.stream.Stream;
 public final class Keyring {
 
     /** The maximum number of keys. A longer keyring suggests that old keys were not removed after key rotations. */
-    static final int MOST = 8;
+    static final int MAX_KEYS = 8;
 
-    private static final int LONGEST_FILE = 64 << 10;
+    private static final int MAX_FILE_BYTES = 64 << 10;
     private static final String ALLOWED =
             "a key is 32 bytes, as 44 characters of Base64 or 64 of hexadecimal; make one with"
                     + " 'openssl rand -base64 32'";
@@ -56,7 +56,7 @@ public final class Keyring {
             if (Files.getPosixFilePermissions(file).stream().anyMatch(WORLD_ACCESS::contains)) {
                 throw new IllegalStateException(what + " is open to everyone: chmod o= " + file);
             }
-            if (Files.size(file) > LONGEST_FILE) {
+            if (Files.size(file) > MAX_FILE_BYTES) {
                 throw new IllegalStateException(what + " is too large: " + ALLOWED);
             }
             return parse(what, text(Files.readAllBytes(file)));
@@ -98,9 +98,9 @@ public final class Keyring {
         if (keys.isEmpty()) {
             throw new UnusableFileException(what + " holds no key: " + ALLOWED);
         }
-        if (keys.size() > MOST) {
-            throw new UnusableFileException(
-                    what + " holds " + keys.size() + " keys, at most " + MOST + ": remove the keys that no node uses");
+        if (keys.size() > MAX_KEYS) {
+            throw new UnusableFileException(what + " holds " + keys.size() + " keys, at most " + MAX_KEYS
+                    + ": remove the keys that no node uses");
         }
         return new Keyring(keys);
     }

@@ -44,13 +44,16 @@ record LinkContext(
         LinkHandler.Answer answer = called.node()
                 .map(node -> node.equals(answering.node()) ? LinkHandler.Answer.WANTED : LinkHandler.Answer.WRONG_NODE)
                 .orElseGet(() -> handler.answered(called.address(), answering));
-        String who = answering.name() + " at " + answering.address();
+        String description = answering.name() + " at " + answering.address();
         switch (answer) {
             case WANTED -> {}
-            case MEMBER_ELSEWHERE -> throw new DeclinedLinkException("the address belongs to " + who + ", which is already a member");
+            case MEMBER_ELSEWHERE ->
+                throw new DeclinedLinkException(
+                        "the address belongs to " + description + ", which is already a member");
             case WRONG_NODE ->
                 throw new RefusedLinkException(
-                        LinkRefusal.WRONG_NODE, who + ", which answered a call to " + called.text(handler) + ",");
+                        LinkRefusal.WRONG_NODE,
+                        description + ", which answered a call to " + called.text(handler) + ",");
         }
     }
 

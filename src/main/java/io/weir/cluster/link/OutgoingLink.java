@@ -26,7 +26,7 @@ public final class OutgoingLink implements AutoCloseable {
 
     private static final long ASK_MILLIS = 500;
     private static final long FIRST_PAUSE_MILLIS = 100;
-    private static final long LONGEST_PAUSE_MILLIS = 2000;
+    private static final long MAX_PAUSE_MILLIS = 2000;
 
     /** Receives changes of the connection's state, always from the same thread. */
     public interface Listener {
@@ -119,7 +119,7 @@ public final class OutgoingLink implements AutoCloseable {
                 if (!persistent && !queue.await(IDLE_WAIT_MILLIS)) {
                     continue;
                 }
-                pause = connectAndLog() ? FIRST_PAUSE_MILLIS : Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
+                pause = connectAndLog() ? FIRST_PAUSE_MILLIS : Math.min(2 * pause, MAX_PAUSE_MILLIS);
                 if (!closed) {
                     Thread.sleep(persistent ? pause : FIRST_PAUSE_MILLIS);
                 }

@@ -159,8 +159,7 @@ final class ConfigValidation {
     private static RefusedException refusal(Contradiction contradiction, List<Proxy> proxies) {
         String proxy = "proxy '" + proxies.get(contradiction.proxy()).name() + "'";
         return switch (contradiction) {
-            case Contradiction.NameTaken _ ->
-                new RefusedException(Reason.DUPLICATE_NAME, proxy + " already exists");
+            case Contradiction.NameTaken _ -> new RefusedException(Reason.DUPLICATE_NAME, proxy + " already exists");
             case Contradiction.ListenerTaken taken ->
                 new RefusedException(
                         Reason.LISTENER_CONFLICT,
@@ -184,7 +183,8 @@ final class ConfigValidation {
                 new RefusedException(Reason.INVALID_GROUP, proxy + " has a target twice in one group");
             case Contradiction.FamilyUnserved unserved ->
                 new RefusedException(
-                        Reason.INVALID_GROUP, proxy + ": no target has the address family of its clients, " + unserved.clients());
+                        Reason.INVALID_GROUP,
+                        proxy + ": no target has the address family of its clients, " + unserved.clients());
             case Contradiction.LinkLocal target ->
                 new RefusedException(Reason.INVALID_GROUP, proxy + ": " + target.text());
             case Contradiction.NoPort target ->

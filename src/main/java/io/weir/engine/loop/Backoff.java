@@ -11,10 +11,10 @@ record Backoff(int failures, long retryAt) {
     static final Backoff NONE = new Backoff(0, Long.MIN_VALUE);
 
     private static final long FIRST_MS = 100;
-    private static final long LONGEST_MS = 10_000;
+    private static final long MAX_MS = 10_000;
 
     Backoff failed(long now) {
-        long wait = Math.min(LONGEST_MS, FIRST_MS << Math.min(failures, 10));
+        long wait = Math.min(MAX_MS, FIRST_MS << Math.min(failures, 10));
         return new Backoff(failures + 1, now + wait);
     }
 

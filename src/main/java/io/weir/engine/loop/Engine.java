@@ -30,7 +30,7 @@ import java.util.function.LongSupplier;
 public final class Engine implements AutoCloseable {
 
     /** The longest time that the engine's thread sleeps between two iterations. */
-    private static final long LONGEST_WAIT_MS = 1_000;
+    private static final long MAX_WAIT_MS = 1_000;
 
     private final LongSupplier clock;
     private final Feed<Notice> notices = new Feed<>();
@@ -146,7 +146,7 @@ public final class Engine implements AutoCloseable {
     }
 
     private long pause(long now) {
-        return Math.clamp(Math.max(reconciliation.nextAt(), now) - now, 1, LONGEST_WAIT_MS);
+        return Math.clamp(Math.max(reconciliation.nextAt(), now) - now, 1, MAX_WAIT_MS);
     }
 
     /**

@@ -131,7 +131,7 @@ final class PeriodicCounts {
     /** Counts a target's active flows by proxy name. If {@code only} is present, only that proxy is counted. */
     private Map<String, Long> connections(Optional<String> only, Endpoint target, Numbers numbers) {
         List<Integer> indices = indices(target, numbers);
-        Map<Integer, Long> former = ofFormerProxies(numbers);
+        Map<Integer, Long> former = countsOfFormerProxies(numbers);
         Map<String, Long> connections = new HashMap<>();
         numbers.proxies().forEach((name, proxy) -> {
             if (only.isEmpty() || only.get().equals(name)) {
@@ -154,7 +154,7 @@ final class PeriodicCounts {
      * listener changes, and the old id is not remembered. Such a connection could therefore belong to any proxy, so
      * every drain of its target counts it.
      */
-    private Map<Integer, Long> ofFormerProxies(Numbers numbers) {
+    private Map<Integer, Long> countsOfFormerProxies(Numbers numbers) {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));
     }
 
@@ -176,7 +176,7 @@ final class PeriodicCounts {
     }
 
     private Map<ProxyTarget, Long> remaining(State state, Numbers numbers) {
-        Map<Integer, Long> former = ofFormerProxies(numbers);
+        Map<Integer, Long> former = countsOfFormerProxies(numbers);
         Map<ProxyTarget, Long> remaining = new HashMap<>();
         state.conditions().drains().forEach((target, drain) -> {
             Integer proxy = numbers.proxies().get(target.proxy());

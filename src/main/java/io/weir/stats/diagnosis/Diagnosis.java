@@ -79,8 +79,8 @@ public record Diagnosis(
                         Collectors.counting()))
                 .entrySet()
                 .stream()
-                .map(alike ->
-                        Plural.of(alike.getValue(), "connection", "connections") + " of this client " + alike.getKey())
+                .map(group ->
+                        Plural.of(group.getValue(), "connection", "connections") + " of this client " + group.getKey())
                 .toList();
     }
 

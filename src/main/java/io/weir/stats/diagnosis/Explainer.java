@@ -52,11 +52,9 @@ final class Explainer {
             Map.entry("unroutable", "this host has no route to the target, or no address of its own on that route"),
             Map.entry("no_route", "this host has no route to the target"),
             Map.entry("link_unreachable", "the interface of the link-local target is gone"),
-            Map.entry(
-                    "forwarding_off",
-                    "forwarding is switched off on the client's interface; see 'weir doctor'"));
+            Map.entry("forwarding_off", "forwarding is switched off on the client's interface; see 'weir doctor'"));
 
-    private static final Set<String> OF_ALL_TARGETS = Set.of("source_limited", "hello_rejected");
+    private static final Set<String> REFUSALS_FOR_ALL_TARGETS = Set.of("source_limited", "hello_rejected");
 
     private final Snapshot snapshot;
     private final Question question;
@@ -121,7 +119,10 @@ final class Explainer {
                 && prediction.choice() != Prediction.Choice.STORED;
         return prediction.isRefused()
                 && (!isOneOfSeveral
-                        || prediction.reason().filter(OF_ALL_TARGETS::contains).isPresent());
+                        || prediction
+                                .reason()
+                                .filter(REFUSALS_FOR_ALL_TARGETS::contains)
+                                .isPresent());
     }
 
     private void step(String name, String text) {
@@ -176,9 +177,9 @@ final class Explainer {
                         prediction.sniRoute().equals(Optional.of(route.route().hostname())))
                 .findFirst();
         Optional<RouteStatus> source = status.routes().stream()
-                .filter(route -> longest(route.prefixes()).isPresent())
+                .filter(route -> longestMatch(route.prefixes()).isPresent())
                 .max(Comparator.comparingInt(
-                        route -> longest(route.prefixes()).orElseThrow().prefixLength()));
+                        route -> longestMatch(route.prefixes()).orElseThrow().prefixLength()));
         step(
                 "route",
                 named.map(route -> "server name " + route.route().hostname())
@@ -200,7 +201,7 @@ final class Explainer {
                         + ": " + target.reason().text()));
     }
 
-    private Optional<Cidr> longest(List<Cidr> prefixes) {
+    private Optional<Cidr> longestMatch(List<Cidr> prefixes) {
         return prefixes.stream()
                 .filter(prefix -> prefix.contains(question.client()))
                 .max(Comparator.comparingInt(Cidr::prefixLength));
@@ -211,12 +212,14 @@ final class Explainer {
         Optional<Prefixes> deny = proxy.option(ProxyOption.DENY);
         boolean isDenied = prediction.reason().equals(Optional.of("denied"));
         return (isDenied ? deny : allow)
-                .flatMap(list -> longest(list.all())
+                .flatMap(list -> longestMatch(list.all())
                         .map(prefix -> (isDenied ? ":deny " : ":allow ")
                                 + prefix
                                 + list.file().map(file -> " of " + file).orElse("")))
                 .or(() -> Optional.of(
-                                isDenied ? "no prefix of :allow matches the client" : "no prefix of :deny matches the client")
+                                isDenied
+                                        ? "no prefix of :allow matches the client"
+                                        : "no prefix of :deny matches the client")
                         .filter(_ -> allow.isPresent() || deny.isPresent()));
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.Rig;
 import io.weir.api.ClusterNode;
+import io.weir.engine.Notice;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event.CircuitAction;
 import io.weir.engine.facts.Event.ForceCircuit;
@@ -14,6 +15,7 @@ import io.weir.engine.facts.Event.StartDrain;
 import io.weir.model.AdminApi;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
+import io.weir.model.NodeId;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.SniRoute;
@@ -22,8 +24,6 @@ import io.weir.stats.DataPathCounts;
 import io.weir.stats.Failure;
 import io.weir.testing.Browser;
 import io.weir.testing.BrowserTest;
-import io.weir.engine.Notice;
-import io.weir.model.NodeId;
 import io.weir.testing.CannedCluster;
 import io.weir.testing.Chromedriver;
 import java.io.IOException;
@@ -482,8 +482,7 @@ class DashboardTest {
     @Test
     void a_cluster_event_shows_the_node_name_and_the_detail() {
         openPage();
-        rig.engine.announce(
-                new Notice.MemberNotice(new NodeId("lb-2"), Notice.MemberChange.JOIN, "at 10.0.0.2:7946"));
+        rig.engine.announce(new Notice.MemberNotice(new NodeId("lb-2"), Notice.MemberChange.JOIN, "at 10.0.0.2:7946"));
 
         browser.await("the event is listed", "document.querySelector('#event-list li')");
         assertThat(browser.text("#event-list")).contains("node alive", "lb-2, at 10.0.0.2:7946");

@@ -119,7 +119,9 @@ class FactFrameTest {
     private static List<byte[]> written(FactFrame frame) {
         return switch (frame) {
             case FactFrame.Facts facts ->
-                facts.all().isEmpty() ? List.of(FactWriter.done(0)) : FactWriter.facts(facts.all(), FactWriter.LONGEST);
+                facts.all().isEmpty()
+                        ? List.of(FactWriter.done(0))
+                        : FactWriter.facts(facts.all(), FactWriter.MAX_FRAME_BYTES);
             case FactFrame.Digest digest -> List.of(FactWriter.digest(digest));
             case FactFrame.Wanted wanted -> List.of(FactWriter.wanted(wanted.buckets()));
             case FactFrame.Done done -> List.of(FactWriter.done(done.checks()));

@@ -17,7 +17,7 @@ export class Refused extends Error {
 }
 
 /** The node did not answer. */
-export class Silent extends Error {}
+export class Unreachable extends Error {}
 
 function headers(more) {
   return hasKey() ? { ...more, 'X-API-Key': sessionStorage.getItem(KEY) } : more;
@@ -27,7 +27,7 @@ async function send(path, options) {
   try {
     return await fetch(ROOT + path, { cache: 'no-store', credentials: 'omit', redirect: 'error', ...options });
   } catch (failed) {
-    throw new Silent(failed.name === 'TimeoutError' ? `no answer within ${TIMEOUT_MS / 1000} s` : 'cannot be reached');
+    throw new Unreachable(failed.name === 'TimeoutError' ? `no answer within ${TIMEOUT_MS / 1000} s` : 'cannot be reached');
   }
 }
 
@@ -54,7 +54,7 @@ export async function call(method, path, body) {
   try {
     return await response.json();
   } catch {
-    throw new Silent('its response was cut off');
+    throw new Unreachable('its response was cut off');
   }
 }
 

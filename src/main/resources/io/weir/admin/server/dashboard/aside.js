@@ -1,6 +1,6 @@
 // The panels for drains and for circuits that are not closed. Each is hidden while it is empty.
 
-import { byId, keep, make, mark, say, show } from './dom.js';
+import { byId, make, setAttribute, setText, show, updateList } from './dom.js';
 import { isDrained } from './targets.js';
 import { plural, span } from './words.js';
 
@@ -8,15 +8,15 @@ const SHOWN = 24;
 
 /** @param act handles an operator's action, as in targets.js; null for read-only access */
 export function render(seen, isLive, act) {
-  const aged = performance.now() - seen.targetsAt;
+  const ageMs = performance.now() - seen.targetsAt;
   const drained = unique(seen.rows.filter(isDrained));
   drained.sort((one, other) => (one.state.name === 'draining' ? 0 : 1) - (other.state.name === 'draining' ? 0 : 1));
   show(byId('drains'), drained.length > 0);
-  say(byId('drains-title'), drained.length > SHOWN ? `Drains: ${SHOWN} of ${drained.length}` : 'Drains');
-  keep(byId('drain-list'), drained.slice(0, SHOWN), (row) => row.pair, (row) => drainItem(row, act), (element, row) => fillDrain(element, row, aged, isLive, seen.nodes));
+  setText(byId('drains-title'), drained.length > SHOWN ? `Drains: ${SHOWN} of ${drained.length}` : 'Drains');
+  updateList(byId('drain-list'), drained.slice(0, SHOWN), (row) => row.pair, (row) => drainItem(row, act), (element, row) => fillDrain(element, row, ageMs, isLive, seen.nodes));
   const open = unique(seen.rows.filter((row) => row.circuit && row.circuit.state !== 'closed'));
   show(byId('circuits'), open.length > 0);
-  keep(byId('circuit-list'), open.slice(0, SHOWN), (row) => row.pair, circuitItem, (element, row) => fillCircuit(element, row, aged));
+  updateList(byId('circuit-list'), open.slice(0, SHOWN), (row) => row.pair, circuitItem, (element, row) => fillCircuit(element, row, ageMs));
 }
 
 /** A target may be in several groups of its proxy; it has one drain and one circuit there. */
@@ -38,7 +38,7 @@ function drainItem(row, act) {
 
 const ENDS = { completed: 'drained', timeout: 'timed out' };
 
-function fillDrain(element, row, aged, isLive, nodes) {
+function fillDrain(element, row, ageMs, isLive, nodes) {
   const drain = row.drain;
   const isRunning = drain.status === 'draining';
   const left = drain['current-connections'];
@@ -46,15 +46,15 @@ function fillDrain(element, row, aged, isLive, nodes) {
   const percent = Math.floor(100 * (drain.status === 'completed' ? 1 : gone));
   const [head, progress, foot] = element.children;
   element.row = row;
-  mark(element, 'data-tone', drain.status === 'timeout' ? 'warn' : isRunning ? 'note' : 'good');
-  say(foot.lastChild, isRunning ? `${percent} %` : ENDS[drain.status]);
-  mark(progress, 'aria-valuenow', String(percent));
+  setAttribute(element, 'data-tone', drain.status === 'timeout' ? 'warn' : isRunning ? 'note' : 'good');
+  setText(foot.lastChild, isRunning ? `${percent} %` : ENDS[drain.status]);
+  setAttribute(progress, 'aria-valuenow', String(percent));
   progress.firstChild.style.width = `${percent}%`;
-  const elapsed = drain['elapsed-ms'] + (isRunning && isLive ? aged : 0);
+  const elapsed = drain['elapsed-ms'] + (isRunning && isLive ? ageMs : 0);
   const time = isRunning ? `${span(elapsed)} of ${span(drain['timeout-ms'])}` : `took ${span(elapsed)}`;
   const peers = drain['uncounted-peers'].map((id) => nodes[id]?.name ?? id);
   const uncounted = peers.length > 0 ? ` (not yet counting those on ${peers.join(', ')})` : '';
-  say(foot.firstChild, `${plural(left, 'connection')} left of ${drain['initial-connections']}${uncounted}, ${time}`);
+  setText(foot.firstChild, `${plural(left, 'connection')} left of ${drain['initial-connections']}${uncounted}, ${time}`);
   if (head.childElementCount > 1) head.lastChild.disabled = !isLive;
 }
 
@@ -62,11 +62,11 @@ function circuitItem(row) {
   return make('li', {}, make('div', { class: 'line' }, make('span', { class: 'strong' }, `${row.target} in ${row.proxy}`), make('span', {})), make('span', {}), make('span', { class: 'muted' }));
 }
 
-function fillCircuit(element, row, aged) {
+function fillCircuit(element, row, ageMs) {
   const circuit = row.circuit;
   const [head, why, since] = element.children;
-  mark(element, 'data-tone', circuit.held ? 'note' : circuit.state === 'open' ? 'bad' : 'warn');
-  say(head.lastChild, circuit.held ? 'forced open' : circuit.state);
-  say(why, circuit.why);
-  say(since, circuit['since-ms'] === null ? '' : `for ${span(circuit['since-ms'] + aged)}`);
+  setAttribute(element, 'data-tone', circuit.held ? 'note' : circuit.state === 'open' ? 'bad' : 'warn');
+  setText(head.lastChild, circuit.held ? 'forced open' : circuit.state);
+  setText(why, circuit.why);
+  setText(since, circuit['since-ms'] === null ? '' : `for ${span(circuit['since-ms'] + ageMs)}`);
 }

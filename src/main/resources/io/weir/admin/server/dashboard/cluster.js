@@ -1,29 +1,29 @@
 // The panel for cluster nodes and this node's VIPs. It is hidden if there are neither.
 
-import { byId, keep, make, mark, say, show } from './dom.js';
+import { byId, make, setAttribute, setText, show, updateList } from './dom.js';
 import { NOTHING, count, plural, span } from './words.js';
 
 const TONES = { alive: 'good', suspected: 'warn', dead: 'bad', left: 'none' };
 const ROLES = { master: 'good', backup: 'note', fault: 'bad', stopped: 'warn' };
 
 export function render(seen, isLive) {
-  const aged = performance.now() - seen.clusterAt;
+  const ageMs = performance.now() - seen.clusterAt;
   const nodes = Object.entries(seen.nodes).map(([id, node]) => ({ id, ...node }));
   const vips = [...seen.status.vips.map(role), ...seen.status.announcements.map(announcement), ...seen.status['bgp-sessions'].map(session)];
   const isOn = seen.cluster !== null && seen.cluster.status !== 'disabled';
   show(byId('cluster'), isOn || vips.length > 0);
-  say(byId('cluster-text'), isOn ? summary(seen.cluster.sync) : '');
+  setText(byId('cluster-text'), isOn ? summary(seen.cluster.sync) : '');
   badge(byId('role'), isLive, roleOf(seen.status));
   badge(byId('failover'), isLive, failoverOf(isOn ? seen.cluster : null));
-  keep(byId('node-list'), nodes, (node) => node.id, nodeItem, (element, node) => fillNode(element, node, aged));
-  keep(byId('vip-list'), vips, (vip) => vip.title, vipItem, fillVip);
+  updateList(byId('node-list'), nodes, (node) => node.id, nodeItem, (element, node) => fillNode(element, node, ageMs));
+  updateList(byId('vip-list'), vips, (vip) => vip.title, vipItem, fillVip);
 }
 
 /** Badges are hidden while the node is unreachable, because its role may have changed. */
 function badge(element, isLive, [tone, text]) {
   show(element, isLive);
-  mark(element, 'data-tone', tone);
-  say(element, text);
+  setAttribute(element, 'data-tone', tone);
+  setText(element, text);
 }
 
 function roleOf(status) {
@@ -52,14 +52,14 @@ function nodeItem() {
   return make('li', {}, make('div', { class: 'line' }, make('span', { class: 'strong' }), make('span', {})), make('span', {}), make('span', { class: 'muted' }));
 }
 
-function fillNode(element, node, aged) {
+function fillNode(element, node, ageMs) {
   const [head, held, where] = element.children;
   const isPresent = node.state === 'alive' || node.state === 'suspected';
-  mark(element, 'data-tone', node.state === 'alive' && !node['in-sync'] ? 'warn' : TONES[node.state]);
-  say(head.firstChild, node.name);
-  say(head.lastChild, node.self ? 'this node' : `${node.state}${isPresent && !node['in-sync'] ? ', not in sync' : ''}`);
-  say(held, node.self ? NOTHING : `${count(node.shadows)} of its connections replicated here`);
-  say(where, `${node.address}, for ${span(node['since-ms'] + aged)}`);
+  setAttribute(element, 'data-tone', node.state === 'alive' && !node['in-sync'] ? 'warn' : TONES[node.state]);
+  setText(head.firstChild, node.name);
+  setText(head.lastChild, node.self ? 'this node' : `${node.state}${isPresent && !node['in-sync'] ? ', not in sync' : ''}`);
+  setText(held, node.self ? NOTHING : `${count(node.shadows)} of its connections replicated here`);
+  setText(where, `${node.address}, for ${span(node['since-ms'] + ageMs)}`);
 }
 
 function vipItem() {
@@ -81,8 +81,8 @@ function session(bgp) {
 
 function fillVip(element, vip) {
   const [head, detail] = element.children;
-  mark(element, 'data-tone', vip.tone);
-  say(head.firstChild, vip.title);
-  say(head.lastChild, vip.state);
-  say(detail, vip.detail);
+  setAttribute(element, 'data-tone', vip.tone);
+  setText(head.firstChild, vip.title);
+  setText(head.lastChild, vip.state);
+  setText(detail, vip.detail);
 }

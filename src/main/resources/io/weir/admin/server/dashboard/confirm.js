@@ -1,6 +1,6 @@
 // The confirmation dialog. Every change is confirmed first, with a description of its effect.
 
-import { byId, say, show } from './dom.js';
+import { byId, setText, show } from './dom.js';
 import { call } from './api.js';
 import { isLast } from './model.js';
 import { count, plural } from './words.js';
@@ -12,7 +12,7 @@ export function start(done) {
   byId('confirm-no').addEventListener('click', () => byId('confirm').close());
   byId('confirm-form').addEventListener('submit', (event) => {
     event.preventDefault();
-    carryOut(done);
+    submitChange(done);
   });
 }
 
@@ -22,7 +22,7 @@ export function ask(row, action, rows) {
   show(byId('confirm-weigh'), isWeigh);
   byId('confirm-weight').disabled = !isWeigh;
   byId('confirm-everywhere').checked = false;
-  say(byId('confirm-error'), '');
+  setText(byId('confirm-error'), '');
   if (isWeigh) askWeight(row, rows);
   else askDrain(row, action, rows);
   byId('confirm').showModal();
@@ -32,12 +32,12 @@ export function ask(row, action, rows) {
 function askWeight(row, rows) {
   const others = new Map(rows.filter((other) => other.group === row.group && other.destination !== row.destination).map((other) => [other.destination, other.configured]));
   const sum = [...others.values()].reduce((all, weight) => all + weight, 0);
-  say(byId('confirm-title'), `Weight of ${row.destination} in ${row.where}`);
-  say(byId('confirm-text'), `The other weights add up to ${count(sum)}. Open connections are not moved. Without revisions, the change applies only to this node, until the next reload.`);
+  setText(byId('confirm-title'), `Weight of ${row.destination} in ${row.where}`);
+  setText(byId('confirm-text'), `The other weights add up to ${count(sum)}. Open connections are not moved. Without revisions, the change applies only to this node, until the next reload.`);
   byId('confirm-weight').value = row.configured;
   show(byId('confirm-caution'), false);
   show(byId('confirm-wide'), false);
-  say(byId('confirm-yes'), 'Set weight');
+  setText(byId('confirm-yes'), 'Set weight');
 }
 
 async function weigh(row, weight) {
@@ -50,8 +50,8 @@ async function weigh(row, weight) {
 function askDrain(row, action, rows) {
   const isDrain = action === 'drain';
   const elsewhere = new Set(rows.filter((other) => other.target === row.target && other.proxy !== row.proxy).map((other) => other.proxy));
-  say(byId('confirm-title'), `${isDrain ? 'Drain' : 'Undrain'} ${row.target} in ${row.proxy}?`);
-  say(
+  setText(byId('confirm-title'), `${isDrain ? 'Drain' : 'Undrain'} ${row.target} in ${row.proxy}?`);
+  setText(
     byId('confirm-text'),
     isDrain
       ? `It gets no new connections. ${row.active ? `Its ${plural(row.active, 'connection continues', 'connections continue')}.` : 'It has no connections now.'}`
@@ -59,13 +59,13 @@ function askDrain(row, action, rows) {
   );
   const caution = byId('confirm-caution');
   show(caution, isDrain && isLast(row, rows));
-  say(caution, `No other target of ${row.route ? `${row.proxy} for ${row.route}` : row.proxy} takes new connections: they will be dropped.`);
+  setText(caution, `No other target of ${row.route ? `${row.proxy} for ${row.route}` : row.proxy} takes new connections: they will be dropped.`);
   show(byId('confirm-wide'), elsewhere.size > 0);
-  say(byId('confirm-wide').lastElementChild, `also in ${[...elsewhere].join(', ')}`);
-  say(byId('confirm-yes'), isDrain ? 'Drain' : 'Undrain');
+  setText(byId('confirm-wide').lastElementChild, `also in ${[...elsewhere].join(', ')}`);
+  setText(byId('confirm-yes'), isDrain ? 'Drain' : 'Undrain');
 }
 
-async function carryOut(done) {
+async function submitChange(done) {
   const { row, action } = asked;
   const everywhere = byId('confirm-everywhere').checked;
   const button = byId('confirm-yes');
@@ -82,7 +82,7 @@ async function carryOut(done) {
     byId('confirm').close();
     done();
   } catch (failed) {
-    say(byId('confirm-error'), `The change failed: ${failed.message}`);
+    setText(byId('confirm-error'), `The change failed: ${failed.message}`);
   } finally {
     button.disabled = false;
   }

@@ -13,11 +13,11 @@ export function make(tag, attributes = {}, ...children) {
 }
 
 /** Sets an element's text only if it has changed, so that unchanged rows cost nothing. */
-export function say(element, text) {
+export function setText(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
-export function mark(element, name, value) {
+export function setAttribute(element, name, value) {
   if (value === null) {
     if (element.hasAttribute(name)) element.removeAttribute(name);
   } else if (element.getAttribute(name) !== value) {
@@ -33,7 +33,7 @@ export function show(element, shown) {
  * Updates the children to match the items, in order. An item keeps its element, and the focus, as long as its key is
  * the same. If the focused element is removed, the focus moves to the targets panel.
  */
-export function keep(parent, items, keyOf, create, update) {
+export function updateList(parent, items, keyOf, create, update) {
   const before = new Map();
   for (const child of parent.children) before.set(child.keepKey, child);
   const focused = parent.contains(document.activeElement) ? document.activeElement : null;

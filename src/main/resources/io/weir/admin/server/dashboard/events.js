@@ -8,7 +8,7 @@ const KEPT = 100;
 // Route events have their own limit, because one reload can change thousands of routes and would evict all others.
 const KEPT_ROUTES = 20;
 const FIRST_PAUSE_MS = 1000;
-const LONGEST_PAUSE_MS = 15000;
+const MAX_PAUSE_MS = 15000;
 const SAME_MS = 1000;
 
 const TONES = {
@@ -54,7 +54,7 @@ export async function listen(onEvent) {
       if (failed instanceof Refused && failed.status === 401) return;
     }
     await pause(wait);
-    wait = Math.min(2 * wait, LONGEST_PAUSE_MS);
+    wait = Math.min(2 * wait, MAX_PAUSE_MS);
   }
 }
 

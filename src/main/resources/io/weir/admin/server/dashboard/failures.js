@@ -1,7 +1,7 @@
 // The latest failed connections. They are fetched only on request, because the node must scan its flow table.
 
 import { get } from './api.js';
-import { byId, say } from './dom.js';
+import { byId, setText } from './dom.js';
 import { Table, lines } from './table.js';
 import { NOTHING, clock } from './words.js';
 
@@ -23,9 +23,9 @@ export function start() {
     try {
       const { connections } = await get('connections/failed?limit=100');
       table.show(connections.map((one, order) => ({ ...one, order })));
-      say(byId('failed-error'), '');
+      setText(byId('failed-error'), '');
     } catch (failed) {
-      say(byId('failed-error'), `The list is not available: ${failed.message}`);
+      setText(byId('failed-error'), `The list is not available: ${failed.message}`);
     }
   };
   byId('failed').addEventListener('toggle', () => byId('failed').open && load());

@@ -1,7 +1,7 @@
 // The entry point, which wires the parts of the page together.
 
-import { byId, mark, say, show } from './dom.js';
-import { forgetKey, get, hasKey, rememberKey, Silent } from './api.js';
+import { byId, setAttribute, setText, show } from './dom.js';
+import { forgetKey, get, hasKey, rememberKey, Unreachable } from './api.js';
 import * as aside from './aside.js';
 import * as cluster from './cluster.js';
 import * as confirm from './confirm.js';
@@ -26,8 +26,8 @@ let again = () => {};
 let counted = null;
 
 function pulse(tone, text) {
-  mark(byId('pulse'), 'data-tone', tone);
-  say(byId('pulse-text'), text);
+  setAttribute(byId('pulse'), 'data-tone', tone);
+  setText(byId('pulse-text'), text);
 }
 
 /** Opens the page with the stored key, or asks for a key. */
@@ -36,18 +36,18 @@ async function open() {
   try {
     access = await get('access');
   } catch (failed) {
-    if (failed instanceof Silent) {
+    if (failed instanceof Unreachable) {
       pulse('bad', `The node ${failed.message}`);
       setTimeout(open, RETRY_MS);
     } else {
-      askForKey(hasKey() ? failed.message : whyLeft());
+      askForKey(hasKey() ? failed.message : takeSignOutReason());
     }
     return;
   }
   show(byId('sign-in'), false);
   show(byId('board'), true);
   show(byId('forget'), hasKey());
-  say(byId('rights'), access.change ? '' : 'Read-only');
+  setText(byId('rights'), access.change ? '' : 'Read-only');
   act = access.change ? (row, action) => confirm.ask(row, action, poll.seen.rows) : null;
   targets.start(act);
   failures.start();
@@ -60,7 +60,7 @@ async function open() {
 function askForKey(why) {
   pulse('none', 'locked');
   show(byId('sign-in'), true);
-  say(byId('key-error'), why);
+  setText(byId('key-error'), why);
   byId('key').focus();
 }
 
@@ -71,7 +71,7 @@ function leave(why) {
   location.reload();
 }
 
-function whyLeft() {
+function takeSignOutReason() {
   const why = sessionStorage.getItem(WHY) ?? '';
   sessionStorage.removeItem(WHY);
   return why;
@@ -105,14 +105,14 @@ function render() {
   }
   const start = performance.now();
   const seen = poll.seen;
-  mark(byId('board'), 'data-lost', isLive ? null : '');
+  setAttribute(byId('board'), 'data-lost', isLive ? null : '');
   show(byId('lost'), !isLive);
   if (isLive) {
     pulse('good', 'Live');
-    say(byId('lost'), '');
+    setText(byId('lost'), '');
   } else {
     pulse('bad', `Lost, last seen ${span(lost)} ago`);
-    say(byId('lost'), 'The node does not answer. This is its last known state; it may still be forwarding connections.');
+    setText(byId('lost'), 'The node does not answer. This is its last known state; it may still be forwarding connections.');
   }
   seen.rows = rowsOf(seen);
   for (const row of seen.rows) row.rate = seen.targetRates.of(row.pair);
@@ -123,8 +123,8 @@ function render() {
   targets.render(seen, isLive);
   hellos.render(seen);
   path.render(seen, isLive);
-  say(byId('about'), `${seen.status.version}, up ${span(seen.status['uptime-ms'])}, ${plural(seen.status.proxies, 'proxy', 'proxies')}, ${plural(seen.status.targets, 'target')}`);
-  say(byId('host'), seen.status.host);
+  setText(byId('about'), `${seen.status.version}, up ${span(seen.status['uptime-ms'])}, ${plural(seen.status.proxies, 'proxy', 'proxies')}, ${plural(seen.status.targets, 'target')}`);
+  setText(byId('host'), seen.status.host);
   document.title = `${isLive ? (bad ? `(${bad}) ` : '') : 'Lost: '}${seen.status.host} · Weir`;
   performance.clearMeasures('render');
   performance.measure('render', { start, end: performance.now() });

@@ -1,6 +1,6 @@
 // The data path panel: attached interfaces, table usage, and packets that were not forwarded normally.
 
-import { byId, make, say } from './dom.js';
+import { byId, make, setText } from './dom.js';
 import { OUTCOMES, meaningOf, toneOf } from './reasons.js';
 import { Table, lines, pace, showPace } from './table.js';
 import { count, percent, plural, rate, short } from './words.js';
@@ -38,8 +38,8 @@ function facts(seen) {
     list.replaceChildren(...pairs.flatMap(() => [make('dt', {}), make('dd', {})]));
   }
   pairs.forEach(([name, text], index) => {
-    say(list.children[2 * index], name);
-    say(list.children[2 * index + 1], text);
+    setText(list.children[2 * index], name);
+    setText(list.children[2 * index + 1], text);
   });
 }
 

@@ -20,7 +20,7 @@ const CONFIG_MS = 30000;
  * Failures that indicate a problem with the target. The other kinds are normal on the Internet, or appear as drop
  * reasons.
  */
-export const TARGETS_FAULTS = ['refused', 'unanswered'];
+export const TARGET_FAILURES = ['refused', 'unanswered'];
 
 /** The latest data from the node. */
 export const seen = {
@@ -68,7 +68,7 @@ export const isKnown = () => lastSeen !== null;
 export function start(onPoll, refused) {
   const again = async () => {
     clearTimeout(timer);
-    round ??= ask().finally(() => (round = null));
+    round ??= fetchState().finally(() => (round = null));
     try {
       await round;
       error = null;
@@ -89,16 +89,16 @@ export function start(onPoll, refused) {
   return again;
 }
 
-async function ask() {
+async function fetchState() {
   const [status, traffic] = await Promise.all([get('status'), get('traffic')]);
   const now = performance.now();
   const isOld = now - seen.targetsAt > SLOW_MS;
   if (generation !== status.generation || isOld || seen.drains.some((drain) => drain.status === 'draining')) {
     const [health, drains, circuits, dns] = await Promise.all(['health', 'drains', 'circuits', 'dns'].map(get));
     Object.assign(seen, { health, drains, circuits, dns, targetsAt: performance.now() });
-    if (hasOthers(health) || now - listenersAt > CONFIG_MS) await askListeners(now);
+    if (hasNewProxies(health) || now - listenersAt > CONFIG_MS) await fetchListeners(now);
   }
-  if (isClustered() || now - clusterAskedAt > CONFIG_MS) await askCluster(now);
+  if (isClustered() || now - clusterAskedAt > CONFIG_MS) await fetchCluster(now);
   generation = status.generation;
   Object.assign(seen, { status, traffic, trafficAt: now });
   count(now);
@@ -106,15 +106,15 @@ async function ask() {
 
 const isClustered = () => seen.cluster !== null && seen.cluster.status !== 'disabled';
 
-async function askCluster(now) {
+async function fetchCluster(now) {
   clusterAskedAt = now;
   const [cluster, nodes] = await Promise.all([get('cluster/status'), get('cluster/nodes')]);
   Object.assign(seen, { cluster, nodes, clusterAt: performance.now() });
 }
 
-const hasOthers = (health) => health.some((proxy) => !seen.listeners.has(proxy['proxy-name']));
+const hasNewProxies = (health) => health.some((proxy) => !seen.listeners.has(proxy['proxy-name']));
 
-async function askListeners(now) {
+async function fetchListeners(now) {
   listenersAt = now;
   const config = await get('config');
   seen.listeners = new Map((config.proxies ?? []).map((proxy) => [proxy.name, listenerOf(proxy.listen ?? {})]));
@@ -130,7 +130,7 @@ export const failureKey = (one) => `${one['proxy-name']}|${one['target-id']}|${o
 
 function count(now) {
   // A counter is absent until its first failure. Start it at 0, or that failure would not show as a rate.
-  const none = seen.traffic.targets.flatMap((target) => TARGETS_FAULTS.map((failure) => ({ ...target, failure, connections: 0 })));
+  const none = seen.traffic.targets.flatMap((target) => TARGET_FAILURES.map((failure) => ({ ...target, failure, connections: 0 })));
   seen.failureRates.count(new Map([...none, ...seen.traffic.failures].map((one) => [failureKey(one), one.connections])), now);
   seen.targetRates.count(seen.traffic.targets.map((target) => [`${target['proxy-name']}|${target['target-id']}`, target.opened]), now);
   seen.verdictRates.count(seen.status.verdicts.map((verdict) => [verdict.reason, verdict.packets]), now);

@@ -1,9 +1,9 @@
 // The list of problems, worst first, each with its cause and advice.
 
-import { byId, keep, make, mark, say, show } from './dom.js';
+import { byId, make, setAttribute, setText, show, updateList } from './dom.js';
 import { groupsOf } from './model.js';
-import { TARGETS_FAULTS, failureKey } from './poll.js';
 import { OUTCOMES, meaningOf, toneOf } from './reasons.js';
+import { TARGET_FAILURES, failureKey } from './poll.js';
 import { plural, short, span } from './words.js';
 
 const SHOWN = 4;
@@ -123,8 +123,8 @@ function* ofTargets(seen) {
 
 /** Checks can pass while clients fail, as when a server has no route back to some of them. */
 function* ofFailures(seen) {
-  const lately = seen.traffic.failures.filter((one) => TARGETS_FAULTS.includes(one.failure) && seen.failureRates.of(failureKey(one))?.peak > 0);
-  for (const [key, alike] of Map.groupBy(lately, (one) => `${one['proxy-name']}|${one.failure}`)) {
+  const recent = seen.traffic.failures.filter((one) => TARGET_FAILURES.includes(one.failure) && seen.failureRates.of(failureKey(one))?.peak > 0);
+  for (const [key, alike] of Map.groupBy(recent, (one) => `${one['proxy-name']}|${one.failure}`)) {
     const { 'proxy-name': proxy, 'target-id': target, failure, meaning } = alike[0];
     const what = alike.length === 1 ? `${target} in ${proxy}` : `${plural(alike.length, 'target')} of ${proxy}`;
     yield { ...problem('warn', `failed ${key}`, `${what}: connections ${failure} in the last two minutes`, meaning), find: proxy };
@@ -172,14 +172,14 @@ let all = false;
 export function render(seen, isLive, find) {
   const problems = problemsOf(seen);
   const [tone, title] = headline(problems, seen.rows);
-  mark(byId('problems'), 'data-tone', tone);
-  say(byId('problems-title'), isLive ? title : `Last known: ${title}`);
-  const aged = performance.now() - seen.targetsAt;
+  setAttribute(byId('problems'), 'data-tone', tone);
+  setText(byId('problems-title'), isLive ? title : `Last known: ${title}`);
+  const ageMs = performance.now() - seen.targetsAt;
   const shown = all ? problems : problems.slice(0, SHOWN);
-  keep(byId('problem-list'), shown, (one) => one.key, (one) => item(one, find), (element, one) => fill(element, one, aged));
+  updateList(byId('problem-list'), shown, (one) => one.key, (one) => item(one, find), (element, one) => fill(element, one, ageMs));
   const more = byId('more-problems');
   show(more, problems.length > SHOWN);
-  say(more, all ? 'Show fewer' : `Show ${problems.length - SHOWN} more`);
+  setText(more, all ? 'Show fewer' : `Show ${problems.length - SHOWN} more`);
   more.onclick = () => {
     all = !all;
     render(seen, isLive, find);
@@ -203,12 +203,12 @@ function item(one, find) {
   );
 }
 
-function fill(element, one, aged) {
+function fill(element, one, ageMs) {
   const [symbol, title, since, why, advice] = element.children;
-  mark(element, 'data-tone', one.tone);
-  say(symbol, MARKS[one.tone]);
-  say(title, one.title);
-  say(since, one.since === null ? '' : `for ${span(one.since + aged)}`);
-  say(why, one.why ?? '');
-  say(advice, one.advice);
+  setAttribute(element, 'data-tone', one.tone);
+  setText(symbol, MARKS[one.tone]);
+  setText(title, one.title);
+  setText(since, one.since === null ? '' : `for ${span(one.since + ageMs)}`);
+  setText(why, one.why ?? '');
+  setText(advice, one.advice);
 }

@@ -1,6 +1,6 @@
 // A paged table. Only the current page is in the DOM, so a thousand rows cost no more than one page.
 
-import { keep, make, mark, say, show } from './dom.js';
+import { make, setAttribute, setText, show, updateList } from './dom.js';
 import { draw, graph } from './series.js';
 import { count } from './words.js';
 
@@ -56,17 +56,17 @@ export class Table {
     this.page = Math.min(Math.max(0, this.page), pages - 1);
     const from = this.page * this.perPage;
     const shown = this.rows.slice(from, from + this.perPage);
-    mark(this.table, 'aria-rowcount', String(this.rows.length + 1));
+    setAttribute(this.table, 'aria-rowcount', String(this.rows.length + 1));
     if (shown.length) {
-      keep(this.body, shown, this.keyOf, () => this.create(), (element, row) => this.update(element, row));
-      for (const [index, element] of [...this.body.children].entries()) mark(element, 'aria-rowindex', String(from + index + 2));
+      updateList(this.body, shown, this.keyOf, () => this.create(), (element, row) => this.update(element, row));
+      for (const [index, element] of [...this.body.children].entries()) setAttribute(element, 'aria-rowindex', String(from + index + 2));
     } else {
       this.body.replaceChildren(make('tr', { class: 'empty', role: 'row' }, make('td', { role: 'cell', colspan: String(this.columns.length) }, this.empty)));
     }
     show(this.pager, pages > 1);
     this.allow(this.previous, this.page > 0, this.next);
     this.allow(this.next, this.page < pages - 1, this.previous);
-    say(this.where, shown.length ? `${count(from + 1)} to ${count(from + shown.length)} of ${count(this.rows.length)}` : '');
+    setText(this.where, shown.length ? `${count(from + 1)} to ${count(from + shown.length)} of ${count(this.rows.length)}` : '');
   }
 
   /** Enables or disables a pager button. A disabled button passes the focus to the other one. */
@@ -89,7 +89,7 @@ export class Table {
   }
 
   update(element, row) {
-    mark(element, 'data-tone', this.toneOf(row));
+    setAttribute(element, 'data-tone', this.toneOf(row));
     for (const [index, column] of this.columns.entries()) column.update(element.children[index], row);
   }
 }
@@ -101,7 +101,7 @@ export function lines(title, className, first, ...others) {
     className,
     create: (cell) => cell.append(make('span', {}), ...others.map(() => make('span', { class: 'sub' }))),
     update: (cell, row) => {
-      for (const [index, text] of [first, ...others].entries()) say(cell.children[index], text(row));
+      for (const [index, text] of [first, ...others].entries()) setText(cell.children[index], text(row));
     },
   };
 }
@@ -114,6 +114,6 @@ export function pace(cell) {
 /** @param series the samples; null if there are none */
 export function showPace(cell, text, series) {
   const [number, line] = cell.firstChild.children;
-  say(number, text);
+  setText(number, text);
   draw(line, series);
 }

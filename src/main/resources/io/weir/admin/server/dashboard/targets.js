@@ -1,6 +1,6 @@
 // The table of targets, with search, state filters, sorting and the operator's actions.
 
-import { byId, make, mark, say } from './dom.js';
+import { byId, make, setAttribute, setText } from './dom.js';
 import { textOf } from './model.js';
 import { Table, lines, pace, showPace } from './table.js';
 import { NOTHING, count, rate, span } from './words.js';
@@ -70,8 +70,8 @@ export function render(seen, isLive) {
   const text = wanted.text.trim().toLowerCase();
   const found = text ? seen.rows.filter((row) => textOf(row).includes(text)) : seen.rows;
   CHIPS.forEach(([tone], index) => {
-    mark(chips[index], 'aria-pressed', String(tone === wanted.tone));
-    say(chips[index].lastChild, count(tone ? found.filter((row) => row.state.tone === tone).length : found.length));
+    setAttribute(chips[index], 'aria-pressed', String(tone === wanted.tone));
+    setText(chips[index].lastChild, count(tone ? found.filter((row) => row.state.tone === tone).length : found.length));
   });
   const order = ORDERS.find(([name]) => name === wanted.order)[2];
   // The targets of a proxy stay together, and the proxy with the worst one comes first.
@@ -79,13 +79,13 @@ export function render(seen, isLive) {
     const proxyRank = rows.reduce((worst, row) => Math.min(worst, row.state.rank), Infinity) * seen.rows.length + rows[0].order;
     for (const row of rows) row.proxyRank = proxyRank;
   }
-  const aged = performance.now() - seen.targetsAt;
+  const ageMs = performance.now() - seen.targetsAt;
   const rows = found
     .filter((row) => !wanted.tone || row.state.tone === wanted.tone)
     .sort((one, other) => order(one, other) || one.order - other.order);
   rows.forEach((row, index) => {
     row.isFirst = index % PER_PAGE === 0 || rows[index - 1].proxy !== row.proxy;
-    row.aged = aged;
+    row.ageMs = ageMs;
     row.isLive = isLive;
   });
   table.show(rows);
@@ -97,11 +97,11 @@ function columns(act) {
     className: '',
     create: (cell) => cell.append(make('span', { class: 'badge' }, make('span', { 'aria-hidden': 'true' }), make('span', {})), make('span', { class: 'sub' })),
     update: (cell, row) => {
-      mark(cell.firstChild, 'data-tone', row.state.tone);
-      say(cell.firstChild.firstChild, row.state.mark);
-      say(cell.firstChild.lastChild, row.state.word);
+      setAttribute(cell.firstChild, 'data-tone', row.state.tone);
+      setText(cell.firstChild.firstChild, row.state.mark);
+      setText(cell.firstChild.lastChild, row.state.word);
       const since = row.circuit?.['since-ms'] ?? null; // the health column shows the age of the health status
-      say(cell.lastChild, since === null ? '' : `for ${span(since + row.aged)}`);
+      setText(cell.lastChild, since === null ? '' : `for ${span(since + row.ageMs)}`);
     },
   };
   const first = (text) => (row) => (row.isFirst ? text(row) : '');
@@ -128,7 +128,7 @@ const reasonOf = (row) => (row.isReasonObvious ? '' : row.reason);
 
 function healthOf(row) {
   const word = row.status === 'unknown' ? 'not checked' : row.status;
-  const since = row.since === null ? '' : ` for ${span(row.since + row.aged)}`;
+  const since = row.since === null ? '' : ` for ${span(row.since + row.ageMs)}`;
   return row.forced === null ? word + since : `forced ${row.forced ? 'up' : 'down'}; health check: ${word}`;
 }
 
@@ -154,9 +154,9 @@ function actions(act) {
     update: (cell, row) => {
       cell.row = row;
       const word = isDrained(row) ? 'Undrain' : 'Drain';
-      say(cell.firstChild, word);
-      mark(cell.firstChild, 'aria-label', `${word} ${row.target} in ${row.proxy}`);
-      mark(cell.lastChild, 'aria-label', `Weight of ${row.target} in ${row.proxy}`);
+      setText(cell.firstChild, word);
+      setAttribute(cell.firstChild, 'aria-label', `${word} ${row.target} in ${row.proxy}`);
+      setAttribute(cell.lastChild, 'aria-label', `Weight of ${row.target} in ${row.proxy}`);
       for (const button of cell.children) button.disabled = !row.isLive;
     },
   };

@@ -1,6 +1,6 @@
 // The node's total traffic: four numbers with their recent history.
 
-import { byId, make, say } from './dom.js';
+import { byId, make, setText } from './dom.js';
 import { draw, graph, Rate, Series } from './series.js';
 import { NOTHING, bits, count, rate } from './words.js';
 
@@ -42,8 +42,8 @@ function build() {
 export function render(isLive) {
   if (!parts.length) build();
   TILES.forEach(([, series, value, note], index) => {
-    say(parts[index].value, isLive ? value() : NOTHING);
-    say(parts[index].note, isLive ? note() : '');
+    setText(parts[index].value, isLive ? value() : NOTHING);
+    setText(parts[index].note, isLive ? note() : '');
     draw(parts[index].graph, series);
   });
 }
