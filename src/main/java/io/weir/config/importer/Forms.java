@@ -4,12 +4,15 @@ package io.weir.config.importer;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Formats values as EDN. Input is escaped, so that it cannot break out of its string or comment. */
 final class Forms {
+
+    static final int WIDTH = 100;
 
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}\\p{Cs}]");
     private static final int MAX_NAME = 56;
@@ -63,6 +66,16 @@ final class Forms {
         return entries.entrySet().stream()
                 .map(entry -> ":" + entry.getKey() + " " + entry.getValue())
                 .collect(Collectors.joining(" ", "{", "}"));
+    }
+
+    /** Formats an EDN vector. If it is too long or contains maps, each item gets its own line. */
+    static String vector(List<String> items, String lineBreak) {
+        boolean fits = lineBreak.length()
+                        + items.stream().mapToInt(item -> item.length() + 1).sum()
+                < WIDTH;
+        return "["
+                + String.join(fits && items.stream().noneMatch(item -> item.startsWith("{")) ? " " : lineBreak, items)
+                + "]";
     }
 
     static String printable(String text) {

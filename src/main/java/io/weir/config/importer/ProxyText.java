@@ -5,13 +5,10 @@ import io.weir.config.importer.Import.Effect;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
-import io.weir.model.Settings;
-import io.weir.model.Target;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -36,9 +33,6 @@ final class ProxyText {
     /** These keys change what the servers receive, so all server pools of a proxy must use the same values. */
     private static final Set<String> VITAL = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
 
-    private static final List<String> TIMING =
-            List.of("interval-ms", "timeout-ms", "healthy-threshold", "unhealthy-threshold");
-    private static final int WIDTH = 100;
     private static final String INDENT = "\n   ";
 
     private final Draft.Service service;
@@ -46,8 +40,7 @@ final class ProxyText {
     private final List<Pool> pools;
     private final Remarks remarks;
     private final List<PortRange> ports;
-    private final Map<String, String> commonCheck;
-    private final boolean isChecked;
+    private final TargetsText targets;
 
     ProxyText(Draft.Service service, Remarks remarks) {
         this.service = service;
@@ -58,34 +51,7 @@ final class ProxyText {
                 .map(ImportedListener::ports)
                 .distinct()
                 .toList();
-        List<Map<String, String>> checks = pools.stream()
-                .flatMap(pool -> pool.servers.stream())
-                .map(server -> server.check)
-                .filter(check -> !check.isEmpty())
-                .distinct()
-                .toList();
-        this.isChecked = !checks.isEmpty();
-        this.commonCheck = isChecked ? common(checks) : Map.of();
-    }
-
-    /**
-     * Returns the health check keys that are equal for all targets, and can be written once on the proxy. :send,
-     * :expect, :steps and :command are returned only together with :type, because a target with its own :type does not
-     * inherit them. The interval and the timeout are returned only as a pair.
-     */
-    private static Map<String, String> common(List<Map<String, String>> checks) {
-        Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
-        checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
-        if (!common.containsKey("type")
-                || checks.stream()
-                        .anyMatch(check -> Stream.of("command", "send", "expect", "steps")
-                                .anyMatch(key -> check.containsKey(key) && !common.containsKey(key)))) {
-            common.keySet().retainAll(TIMING);
-        }
-        if (!common.keySet().containsAll(TIMING.subList(0, 2))) {
-            common.keySet().removeAll(Set.copyOf(TIMING.subList(0, 2)));
-        }
-        return common;
+        this.targets = new TargetsText(pools, ports, remarks);
     }
 
     String text() {
@@ -110,18 +76,18 @@ final class ProxyText {
             keys.remove("hello-timeout-ms");
         }
         // keepalived, HAProxy and nginx refuse clients while all servers are down. Weir must be told to do so.
-        if (isChecked
+        if (targets.isChecked()
                 || routing.defaultPool().isEmpty()
                 || Stream.of(routing.bySource(), routing.byName())
                         .anyMatch(routes -> routes.containsValue(Optional.<Pool>empty()))) {
             keys.put("when-no-target", ":reject");
         }
-        if (isChecked) {
-            keys.put("health-check", check(commonCheck));
+        if (targets.isChecked()) {
+            keys.put("health-check", targets.commonCheck(INDENT + " ".repeat(":health-check".length() + 1)));
         }
         routes("sni-routes", "sni-hostname", routing.byName(), keys);
         routes("source-routes", "source", routing.bySource(), keys);
-        keys.put("default-target", targets(routing.defaultPool(), INDENT + " ".repeat(":default-target [".length())));
+        keys.put("default-target", targets.of(routing.defaultPool(), INDENT + " ".repeat(":default-target [".length())));
         return keys.entrySet().stream()
                 .map(key -> ":" + key.getKey() + (key.getValue().startsWith("\n") ? "" : " ") + key.getValue())
                 .collect(Collectors.joining(INDENT, "{", "}"));
@@ -284,7 +250,7 @@ final class ProxyText {
         keys.put(
                 key,
                 file.map(path -> "{:file " + Forms.string(path.toAbsolutePath().toString()) + "}")
-                        .orElseGet(() -> vector(texts, INDENT + " ".repeat(key.length() + 3))));
+                        .orElseGet(() -> Forms.vector(texts, INDENT + " ".repeat(key.length() + 3))));
     }
 
     private static String text(Object match) {
@@ -297,113 +263,9 @@ final class ProxyText {
         List<String> texts = new ArrayList<>();
         routes.forEach((match, pool) -> texts.add("{:" + matchKey + " " + Forms.string(text(match))
                 + (pool.filter(this::isComputed).isPresent() ? " :session-persistence true" : "")
-                + INDENT + "  :targets " + targets(pool, INDENT + " ".repeat("  :targets [".length())) + "}"));
+                + INDENT + "  :targets " + targets.of(pool, INDENT + " ".repeat("  :targets [".length())) + "}"));
         if (!texts.isEmpty()) {
             keys.put(key, INDENT + "[" + String.join(INDENT + " ", texts) + "]");
         }
-    }
-
-    private static String check(Map<String, String> keys) {
-        String text = Forms.map(keys);
-        int timing = text.lastIndexOf(" :interval-ms ");
-        return text.length() < WIDTH || timing < 0
-                ? text
-                : text.substring(0, timing)
-                        + INDENT
-                        + " ".repeat(":health-check".length() + 1)
-                        + text.substring(timing);
-    }
-
-    private static String vector(List<String> items, String lineBreak) {
-        boolean fits = lineBreak.length()
-                        + items.stream().mapToInt(item -> item.length() + 1).sum()
-                < WIDTH;
-        return "["
-                + String.join(fits && items.stream().noneMatch(item -> item.startsWith("{")) ? " " : lineBreak, items)
-                + "]";
-    }
-
-    private String targets(Optional<Pool> pool, String lineBreak) {
-        if (pool.isEmpty()) {
-            // Weir requires at least one target, so write a target with weight 0 to refuse these clients.
-            Map<String, String> keys = address(pools.getFirst().servers.getFirst());
-            keys.put("weight", "0");
-            return "; These clients are refused, because the target has no weight."
-                    + lineBreak.substring(0, lineBreak.length() - 1) + "[" + Forms.map(keys) + "]";
-        }
-        Map<String, Server> servers = new LinkedHashMap<>();
-        Map<Server, Integer> weights = new HashMap<>();
-        for (Server server : pool.get().servers) {
-            Server first = servers.computeIfAbsent(server.endpoint(port(server)), _ -> server);
-            if (first != server) {
-                remarks.differs(
-                        server.origin,
-                        "line " + first.origin.line.number()
-                                + " has this server too; they are one target with the options of the first");
-            }
-            weights.merge(first, first.isBackup == server.isBackup ? server.weight : 0, Integer::sum);
-        }
-        boolean isWeighted =
-                weights.containsValue(0) || Set.copyOf(weights.values()).size() > 1;
-        Map<String, Integer> names = new HashMap<>();
-        return vector(
-                servers.values().stream()
-                        .map(server -> target(server, isWeighted ? weights.getOrDefault(server, 0) : -1, names))
-                        .toList(),
-                lineBreak);
-    }
-
-    private int port(Server server) {
-        if (server.port == 0 && ports.size() == 1 && ports.getFirst().isOnePort()) {
-            return ports.getFirst().first() + server.portOffset;
-        }
-        if (server.portOffset != 0) {
-            remarks.breaks(server.origin, "Weir cannot shift a range of ports; let the server listen on the same ones");
-        }
-        return server.port;
-    }
-
-    private Map<String, String> address(Server server) {
-        Map<String, String> keys = new LinkedHashMap<>();
-        keys.put(server.isNamed() ? "host" : "ip", Forms.string(server.host));
-        if (port(server) != 0) {
-            keys.put("port", String.valueOf(port(server)));
-        }
-        if (server.isOptional) {
-            keys.put("optional", "true");
-        }
-        if (isChecked) {
-            Map<String, String> own =
-                    new LinkedHashMap<>(server.check.isEmpty() ? Map.of("type", ":none") : server.check);
-            own.entrySet().removeAll(commonCheck.entrySet());
-            if (port(server) == 0 && !server.check.isEmpty() && !server.check.containsKey("port")) {
-                own.put("port", String.valueOf(ports.getFirst().first()));
-            }
-            if (!own.isEmpty()) {
-                keys.put("health-check", Forms.map(own));
-            }
-        }
-        return keys;
-    }
-
-    /** @param weight the target's weight; negative to omit it because all weights are equal */
-    private String target(Server server, int weight, Map<String, Integer> names) {
-        Map<String, String> keys = new LinkedHashMap<>();
-        if (!server.name.isEmpty()) {
-            keys.put("name", Forms.string(Forms.unique(server.name, names)));
-        }
-        keys.putAll(address(server));
-        if (weight >= 0) {
-            keys.put("weight", String.valueOf(Math.min(weight, Target.MAX_WEIGHT)));
-        }
-        if (server.isBackup) {
-            keys.put("backup", "true");
-        }
-        if (server.maxConnections > 0) {
-            keys.put("max-connections", String.valueOf(Math.min(server.maxConnections, Settings.MAX_CONNECTIONS)));
-        }
-        return Set.of("ip", "host", "port").containsAll(keys.keySet())
-                ? Forms.string(server.endpoint(port(server)))
-                : Forms.map(keys);
     }
 }

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.importer;
+
+import io.weir.model.PortRange;
+import io.weir.model.Settings;
+import io.weir.model.Target;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Formats the targets of one proxy and their health checks. Check settings that all targets share are written once. */
+final class TargetsText {
+
+    private static final List<String> TIMING =
+            List.of("interval-ms", "timeout-ms", "healthy-threshold", "unhealthy-threshold");
+
+    private final List<Pool> pools;
+    private final List<PortRange> ports;
+    private final Remarks remarks;
+    private final Map<String, String> commonCheck;
+    private final boolean isChecked;
+
+    TargetsText(List<Pool> pools, List<PortRange> ports, Remarks remarks) {
+        this.pools = pools;
+        this.ports = ports;
+        this.remarks = remarks;
+        List<Map<String, String>> checks = pools.stream()
+                .flatMap(pool -> pool.servers.stream())
+                .map(server -> server.check)
+                .filter(check -> !check.isEmpty())
+                .distinct()
+                .toList();
+        this.isChecked = !checks.isEmpty();
+        this.commonCheck = isChecked ? common(checks) : Map.of();
+    }
+
+    /**
+     * Returns the health check keys that are equal for all targets, and can be written once on the proxy. :send,
+     * :expect, :steps and :command are returned only together with :type, because a target with its own :type does not
+     * inherit them. The interval and the timeout are returned only as a pair.
+     */
+    private static Map<String, String> common(List<Map<String, String>> checks) {
+        Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
+        checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
+        if (!common.containsKey("type")
+                || checks.stream()
+                        .anyMatch(check -> Stream.of("command", "send", "expect", "steps")
+                                .anyMatch(key -> check.containsKey(key) && !common.containsKey(key)))) {
+            common.keySet().retainAll(TIMING);
+        }
+        if (!common.keySet().containsAll(TIMING.subList(0, 2))) {
+            common.keySet().removeAll(Set.copyOf(TIMING.subList(0, 2)));
+        }
+        return common;
+    }
+
+    /** Whether any target has a health check. */
+    boolean isChecked() {
+        return isChecked;
+    }
+
+    /** Formats the proxy's :health-check. If it is too long, its timing keys go on a second line. */
+    String commonCheck(String lineBreak) {
+        String text = Forms.map(commonCheck);
+        int timing = text.lastIndexOf(" :interval-ms ");
+        return text.length() < Forms.WIDTH || timing < 0
+                ? text
+                : text.substring(0, timing) + lineBreak + text.substring(timing);
+    }
+
+    /** Formats the servers of a pool as a vector of targets. Without a pool, the result refuses all clients. */
+    String of(Optional<Pool> pool, String lineBreak) {
+        if (pool.isEmpty()) {
+            // Weir requires at least one target, so write a target with weight 0 to refuse these clients.
+            Map<String, String> keys = address(pools.getFirst().servers.getFirst());
+            keys.put("weight", "0");
+            return "; These clients are refused, because the target has no weight."
+                    + lineBreak.substring(0, lineBreak.length() - 1) + "[" + Forms.map(keys) + "]";
+        }
+        Map<String, Server> servers = new LinkedHashMap<>();
+        Map<Server, Integer> weights = new HashMap<>();
+        for (Server server : pool.get().servers) {
+            Server first = servers.computeIfAbsent(server.endpoint(port(server)), _ -> server);
+            if (first != server) {
+                remarks.differs(
+                        server.origin,
+                        "line " + first.origin.line.number()
+                                + " has this server too; they are one target with the options of the first");
+            }
+            weights.merge(first, first.isBackup == server.isBackup ? server.weight : 0, Integer::sum);
+        }
+        boolean isWeighted =
+                weights.containsValue(0) || Set.copyOf(weights.values()).size() > 1;
+        Map<String, Integer> names = new HashMap<>();
+        return Forms.vector(
+                servers.values().stream()
+                        .map(server -> target(server, isWeighted ? weights.getOrDefault(server, 0) : -1, names))
+                        .toList(),
+                lineBreak);
+    }
+
+    private int port(Server server) {
+        if (server.port == 0 && ports.size() == 1 && ports.getFirst().isOnePort()) {
+            return ports.getFirst().first() + server.portOffset;
+        }
+        if (server.portOffset != 0) {
+            remarks.breaks(server.origin, "Weir cannot shift a range of ports; let the server listen on the same ones");
+        }
+        return server.port;
+    }
+
+    private Map<String, String> address(Server server) {
+        Map<String, String> keys = new LinkedHashMap<>();
+        keys.put(server.isNamed() ? "host" : "ip", Forms.string(server.host));
+        if (port(server) != 0) {
+            keys.put("port", String.valueOf(port(server)));
+        }
+        if (server.isOptional) {
+            keys.put("optional", "true");
+        }
+        if (isChecked) {
+            Map<String, String> own =
+                    new LinkedHashMap<>(server.check.isEmpty() ? Map.of("type", ":none") : server.check);
+            own.entrySet().removeAll(commonCheck.entrySet());
+            if (port(server) == 0 && !server.check.isEmpty() && !server.check.containsKey("port")) {
+                own.put("port", String.valueOf(ports.getFirst().first()));
+            }
+            if (!own.isEmpty()) {
+                keys.put("health-check", Forms.map(own));
+            }
+        }
+        return keys;
+    }
+
+    /** @param weight the target's weight; negative to omit it because all weights are equal */
+    private String target(Server server, int weight, Map<String, Integer> names) {
+        Map<String, String> keys = new LinkedHashMap<>();
+        if (!server.name.isEmpty()) {
+            keys.put("name", Forms.string(Forms.unique(server.name, names)));
+        }
+        keys.putAll(address(server));
+        if (weight >= 0) {
+            keys.put("weight", String.valueOf(Math.min(weight, Target.MAX_WEIGHT)));
+        }
+        if (server.isBackup) {
+            keys.put("backup", "true");
+        }
+        if (server.maxConnections > 0) {
+            keys.put("max-connections", String.valueOf(Math.min(server.maxConnections, Settings.MAX_CONNECTIONS)));
+        }
+        return Set.of("ip", "host", "port").containsAll(keys.keySet())
+                ? Forms.string(server.endpoint(port(server)))
+                : Forms.map(keys);
+    }
+}
