@@ -135,22 +135,22 @@ public final class ConfigFile {
         Edn document = document(text, fileName, Heap.MAX_VALUES);
         try {
             return read(document, fileName);
-        } catch (ConfigException wrong) { // some JSON, such as {"a":null}, is also valid EDN syntax
+        } catch (ConfigException invalid) { // some JSON, such as {"a":null}, is also valid EDN syntax
             throw OtherFormat.in(text)
                     .or(() -> Lines.openString(document).map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
                     .map(error -> ConfigException.of(fileName, List.of(error)))
-                    .orElse(wrong);
+                    .orElse(invalid);
         }
     }
 
     static Edn document(String text, String fileName, int maxValues) {
         try {
             return EdnReader.read(text, maxValues);
-        } catch (EdnReader.SyntaxException wrong) {
+        } catch (EdnReader.SyntaxException invalid) {
             throw ConfigException.of(
                     fileName,
                     List.of(OtherFormat.in(text)
-                            .orElseGet(() -> new ConfigFinding("", wrong.line(), String.valueOf(wrong.getMessage())))));
+                            .orElseGet(() -> new ConfigFinding("", invalid.line(), String.valueOf(invalid.getMessage())))));
         }
     }
 

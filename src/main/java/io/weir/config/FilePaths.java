@@ -28,10 +28,10 @@ public final class FilePaths {
      */
     public static Map<String, String> moved(Desired running, Desired wanted) {
         Map<String, Path> present = of(running.settings());
-        Map<String, String> wrong = new LinkedHashMap<>();
+        Map<String, String> errors = new LinkedHashMap<>();
         of(wanted.settings()).forEach((key, file) -> {
             if (!file.equals(present.get(key)) && !file.equals(DEFAULTS.get(key))) {
-                wrong.put(
+                errors.put(
                         key,
                         "names " + file
                                 + ", and only the configuration file may name another file of this host: write it"
@@ -40,11 +40,11 @@ public final class FilePaths {
         });
         Map<String, List<String>> commands = wanted.settings().commands();
         if (!running.settings().commands().entrySet().containsAll(commands.entrySet())) {
-            wrong.put(
+            errors.put(
                     Paths.key(SETTINGS, "commands"),
                     "only the configuration file may name a program: write it there and run 'weir reload'");
         }
-        return wrong;
+        return errors;
     }
 
     /** Returns the value of every setting of type {@link Path}, keyed by the name of the setting. */

@@ -140,14 +140,14 @@ public final class SharedText {
 
     /** Returns an error for each node-local setting that differs between {@code own} and {@code wanted}. */
     public static Map<String, String> ownChanges(Settings own, Settings wanted) {
-        Map<String, String> wrong = new LinkedHashMap<>();
+        Map<String, String> errors = new LinkedHashMap<>();
         Changes.between(new Desired(List.of(), own), new Desired(List.of(), wanted)).stream()
                 .filter(change -> !isCommon(change.path().split("\\.", 3)[1]))
                 .forEach(
-                        change -> wrong.put(
+                        change -> errors.put(
                                 change.path(),
                                 "is each node's own, and no part of a revision: change it in the node's file and run 'weir reload', and leave it out here"));
-        return wrong;
+        return errors;
     }
 
     private static Edn completed(Edn.Table document, Settings own) {
@@ -200,7 +200,7 @@ public final class SharedText {
             if (isSame(reader.apply(patched), after)) {
                 return patched;
             }
-        } catch (ConfigException wrong) {
+        } catch (ConfigException invalid) {
             // Regenerate the text below. If the new configuration is invalid, the caller finds out when parsing it.
         }
         return TextPatch.rewrite(text, tree(after));

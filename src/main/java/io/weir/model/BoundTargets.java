@@ -30,8 +30,8 @@ public final class BoundTargets {
         Map<Endpoint, Endpoint> first = new HashMap<>();
         for (int i = 0; i < proxies.size(); i++) {
             for (Endpoint target : in(proxies.get(i))) {
-                Endpoint alike = new Endpoint(target.address(), Optional.empty(), target.port());
-                if (!first.computeIfAbsent(alike, absent -> target).equals(target)) {
+                Endpoint withoutZone = new Endpoint(target.address(), Optional.empty(), target.port());
+                if (!first.computeIfAbsent(withoutZone, absent -> target).equals(target)) {
                     found.accept(new Contradiction.LinkLocal(i, target, Why.ALIKE));
                 }
                 if (settings.replyInterfaces().isPresent()

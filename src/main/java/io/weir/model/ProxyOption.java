@@ -156,10 +156,10 @@ public final class ProxyOption<T> {
         }
     }
 
-    private static Consumer<Integer> within(int least, int most) {
+    private static Consumer<Integer> within(int min, int max) {
         return number -> {
-            if (number < least || number > most) {
-                throw new IllegalArgumentException("it is " + least + " to " + most + ", not " + number);
+            if (number < min || number > max) {
+                throw new IllegalArgumentException("it is " + min + " to " + max + ", not " + number);
             }
         };
     }

@@ -100,11 +100,11 @@ final class ServerName {
         return text.chars().allMatch(character -> character < 128);
     }
 
-    private void refuseCharacter(Matcher wrong) {
-        if (wrong.find()) {
+    private void refuseCharacter(Matcher forbidden) {
+        if (forbidden.find()) {
             throw refusal(String.format(
                     "has the character '%s' (U+%04X); write letters, digits, hyphens and dots",
-                    wrong.group(), wrong.group().codePointAt(0)));
+                    forbidden.group(), forbidden.group().codePointAt(0)));
         }
     }
 

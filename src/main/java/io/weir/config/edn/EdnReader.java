@@ -49,9 +49,9 @@ public final class EdnReader {
         EdnReader reader = new EdnReader(text, maxValues);
         try {
             return reader.document();
-        } catch (SyntaxException wrong) {
+        } catch (SyntaxException invalid) {
             // After a missing quote, all later strings are misparsed. Report the quote, which is the likely cause.
-            throw reader.openString > 0 ? new SyntaxException(reader.openString, SyntaxHints.QUOTE) : wrong;
+            throw reader.openString > 0 ? new SyntaxException(reader.openString, SyntaxHints.QUOTE) : invalid;
         }
     }
 
@@ -235,9 +235,9 @@ public final class EdnReader {
     private Form commands(int depth) {
         try {
             return form(depth);
-        } catch (SyntaxException wrong) {
+        } catch (SyntaxException invalid) {
             throw new SyntaxException(
-                    wrong.line(),
+                    invalid.line(),
                     "check the quotes and brackets of :commands; write it as {\"name\" [\"/path/program\" \"argument\"]}");
         }
     }
@@ -305,7 +305,7 @@ public final class EdnReader {
 
     /** Adapts the library's message to our style: lower case, and no final period. */
     private static String sentence(EdnSyntaxException refused) {
-        String said = Excerpt.of(refused);
-        return Character.toLowerCase(said.charAt(0)) + said.substring(1, said.length() - (said.endsWith(".") ? 1 : 0));
+        String excerpt = Excerpt.of(refused);
+        return Character.toLowerCase(excerpt.charAt(0)) + excerpt.substring(1, excerpt.length() - (excerpt.endsWith(".") ? 1 : 0));
     }
 }

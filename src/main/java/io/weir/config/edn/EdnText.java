@@ -92,7 +92,7 @@ final class EdnText implements Parseable {
     Optional<String> numberWithCommas() {
         Matcher number = WITH_COMMAS.matcher(text);
         int start = tokenStart;
-        while (start > 0 && tokenStart - start < MAX_WORD && isOfNumber(text.charAt(start - 1))) {
+        while (start > 0 && tokenStart - start < MAX_WORD && isNumberCharacter(text.charAt(start - 1))) {
             start--;
         }
         number.region(start, Math.min(text.length(), start + MAX_WORD));
@@ -101,7 +101,7 @@ final class EdnText implements Parseable {
                 : Optional.empty();
     }
 
-    private static boolean isOfNumber(char character) {
+    private static boolean isNumberCharacter(char character) {
         return character == ',' || character >= '0' && character <= '9';
     }
 

@@ -301,7 +301,7 @@ final class HaproxyCheck {
         try {
             Pattern pattern = Pattern.compile(regex);
             return code -> pattern.matcher(String.valueOf(code)).find();
-        } catch (PatternSyntaxException wrong) {
+        } catch (PatternSyntaxException invalid) {
             throw rule.refusal("'" + regex + "' is no regular expression");
         }
     }

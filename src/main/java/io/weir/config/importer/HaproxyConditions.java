@@ -87,12 +87,12 @@ final class HaproxyConditions {
             case "LOCALHOST" -> test(rule, List.of("src", "127.0.0.0/8", "::1"));
             default ->
                 throw name.matches("HTTP.*|METH_.*|RDP_COOKIE|REQ_CONTENT")
-                        ? cannotAsk(rule, name)
+                        ? unsupportedFetch(rule, name)
                         : rule.refusal("there is no ACL '" + name + "' above");
         };
     }
 
-    private static Unsupported cannotAsk(Directive origin, String what) {
+    private static Unsupported unsupportedFetch(Directive origin, String what) {
         return new Unsupported(
                 what.matches("(src_|sc[0-9]?_|table_).*(rate|cur|cnt|gpc).*|[fb]e_(conn|sess_rate).*")
                         ? "Weir does not count " + what + " (line " + origin.line.number()
@@ -147,7 +147,7 @@ final class HaproxyConditions {
         if (Patterns.matches(fetch, "always_(true|false)")) {
             return Condition.of(_ -> fetch.equals("always_true"));
         }
-        throw cannotAsk(origin, fetch);
+        throw unsupportedFetch(origin, fetch);
     }
 
     private Condition names(Directive origin, String method, List<String> patterns) {
@@ -159,7 +159,7 @@ final class HaproxyConditions {
                 case "end" -> NamePattern.suffix(text);
                 default -> {
                     if (!Patterns.matches(method, "sub|dom") || !Patterns.matches(text, ".*\\w\\.\\w.*\\w")) {
-                        throw cannotAsk(origin, "a part of that name");
+                        throw unsupportedFetch(origin, "a part of that name");
                     }
                     draft.remarks.differs(origin, Effect.LONGER_NAMES, NamePattern.TAKEN_AS_END);
                     yield NamePattern.suffix(text);
@@ -194,7 +194,7 @@ final class HaproxyConditions {
     }
 
     private List<String> patterns(Directive origin, String name) {
-        Path path = InputFiles.beside(origin.line.file(), name, origin);
+        Path path = InputFiles.resolveSibling(origin.line.file(), name, origin);
         List<String> patterns = draft.files.named(path).stream()
                 .map(String::strip)
                 .filter(line -> !line.isEmpty() && !line.startsWith("#"))

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 /** Converts the sections of an HAProxy file: resolves inherited defaults, and turns frontends into proxies. */
 final class HaproxyFile {
 
-    private static final Pattern OF_THE_PROCESS = Pattern.compile("""
+    private static final Pattern PROCESS_KEYWORDS = Pattern.compile("""
             (?x) log.* | chroot | pidfile | daemon | user | group | [ug]id | stats | nbproc | nbthread | cpu-.* | thread-group.* | tune\\..* | ssl.*
             | (ca|crt|key)-base | master-worker | mworker-.* | ulimit-n | node | description | debug | quiet | spread-checks | max-spread-checks
             | no(epoll|kqueue|poll|splice|reuseport|getaddrinfo|evports) | maxpipes | maxssl.* | maxcomp.* | maxzlibmem | hard-stop-after | grace
@@ -88,7 +88,7 @@ final class HaproxyFile {
         } else if (Patterns.matches(directive.keyword(), "max(conn|sess)rate")) {
             remarks.breaks(
                     directive, "Weir limits the rate of each client and of each server, not of all; set :rate-limits");
-        } else if (OF_THE_PROCESS.matcher(directive.keyword()).matches()) {
+        } else if (PROCESS_KEYWORDS.matcher(directive.keyword()).matches()) {
             remarks.meaningless(directive);
         } else {
             remarks.unknown(directive);

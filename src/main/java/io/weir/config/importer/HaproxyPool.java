@@ -22,12 +22,12 @@ final class HaproxyPool {
             init-addr init-state pool-max-conn pool-purge-delay pool-low-conn max-reuse tcp-ut proxy-v2-options alpn check-alpn check-proto proto
             ciphers ciphersuites ssl-min-ver ssl-max-ver agent-port agent-inter agent-send agent-addr redir namespace socks4 interface log-proto""");
 
-    private static final Set<String> MEANINGLESS = Remarks.keywords("""
+    private static final Set<String> IGNORED = Remarks.keywords("""
             id guid maxqueue minconn resolvers resolve-prefer resolve-opts resolve-net init-state pool-max-conn pool-purge-delay pool-low-conn
             max-reuse tcp-ut cookie sni verifyhost crt alpn check-alpn check-proto ciphers ciphersuites ssl-min-ver ssl-max-ver agent-port
             agent-inter agent-send agent-addr on-error error-limit tfo enabled stick non-stick""");
     /** The server options that this class or {@link HaproxyCheck} converts. */
-    private static final Set<String> CARRIED = Remarks.keywords("""
+    private static final Set<String> IMPORTED = Remarks.keywords("""
             weight maxconn backup check inter rise fall port addr check-ssl check-sni check-send-proxy verify ca-file send-proxy send-proxy-v2 source usesrc
             on-marked-down track init-addr""");
 
@@ -139,7 +139,7 @@ final class HaproxyPool {
             case "agent-check" ->
                 remarks.breaks(line, "Weir asks no agent; let the agent call 'weir drain' or 'weir target weight'");
             default -> {
-                if (!MEANINGLESS.contains(option) && !CARRIED.contains(option)) {
+                if (!IGNORED.contains(option) && !IMPORTED.contains(option)) {
                     remarks.breaks(
                             line,
                             "its option '" + option
@@ -199,13 +199,13 @@ final class HaproxyPool {
         pool.options.put("mode", ":full-nat");
         servers.forEach((server, options) ->
                 remarks.read(server.origin, () -> server.check = check.of(server, options, timeouts)));
-        ofAll(
+        setForAllServers(
                 "proxy-protocol",
                 options ->
                         options.containsKey("send-proxy-v2") ? ":v2" : options.containsKey("send-proxy") ? ":v1" : "");
-        ofAll("on-unhealthy", options -> options.containsKey("on-marked-down") ? ":reset" : "");
-        ofAll("mode", options -> options.containsKey("usesrc") ? ":nat" : ":full-nat");
-        ofAll("source-addresses", options -> {
+        setForAllServers("on-unhealthy", options -> options.containsKey("on-marked-down") ? ":reset" : "");
+        setForAllServers("mode", options -> options.containsKey("usesrc") ? ":nat" : ":full-nat");
+        setForAllServers("source-addresses", options -> {
             if (!options.containsKey("source") || options.containsKey("usesrc")) {
                 return "";
             }
@@ -234,7 +234,7 @@ final class HaproxyPool {
     }
 
     /** Converts a per-server HAProxy option to a per-proxy key. All servers must match the first server's value. */
-    private void ofAll(String key, Function<Map<String, String>, String> value) {
+    private void setForAllServers(String key, Function<Map<String, String>, String> value) {
         String first = servers.values().stream().findFirst().map(value).orElse("");
         servers.forEach((server, options) -> {
             if (!value.apply(options).equals(first)) {

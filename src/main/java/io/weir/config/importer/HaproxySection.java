@@ -18,17 +18,17 @@ import java.util.stream.Stream;
 /** An HAProxy frontend, backend or listen section, including the directives that it inherits from its defaults. */
 final class HaproxySection {
 
-    private static final Set<String> MEANINGLESS = Remarks.keywords("""
+    private static final Set<String> IGNORED = Remarks.keywords("""
             log log-format log-format-sd log-tag log-steps error-log-format unique-id-format description id guid enabled stats backlog bind-process
             capture declare errorfile errorfiles errorloc errorloc302 errorloc303 fullconn grace hash-type hash-balance-factor http-reuse
             max-keep-alive-queue load-server-state-from-file server-state-file-name clitcpka-cnt clitcpka-idle clitcpka-intvl srvtcpka-cnt
             srvtcpka-idle srvtcpka-intvl http-error""");
-    private static final Set<String> MEANINGLESS_OPTIONS = Remarks.keywords("""
+    private static final Set<String> IGNORED_OPTIONS = Remarks.keywords("""
             tcplog httplog httpslog dontlognull dontlog-normal log-health-checks log-separate-errors logasap tcpka clitcpka srvtcpka abortonclose
             contstats socket-stats splice-auto splice-request splice-response tcp-smart-accept tcp-smart-connect nolinger independent-streams
             http-server-close httpclose forceclose http-keep-alive http-pretend-keepalive http-no-delay http-tunnel http-use-htx http-buffer-request
             http-ignore-probes accept-invalid-http-request accept-invalid-http-response idle-close-on-response prefer-last-server persist""");
-    private static final Pattern OF_HTTP = Pattern.compile("""
+    private static final Pattern HTTP_KEYWORDS = Pattern.compile("""
             (?x) http-(response|after-response|send-name-header) | cookie | appsession | dynamic-cookie-key | compression | (req|rsp)i?(add|del|rep|setbe)
             | redirect | unique-id-header | monitor(-uri|-net)? | (force|ignore)-persist | use-fcgi-app | retry-on
             | forwardfor | forwarded | originalto | checkcache | http_proxy""");
@@ -46,7 +46,7 @@ final class HaproxySection {
      * Client-side directives, which are reported only if the section has a listener. The map is keyed by keyword,
      * because a later line overrides an earlier one.
      */
-    private final Map<String, Directive> ofClients = new LinkedHashMap<>();
+    private final Map<String, Directive> clientSideLines = new LinkedHashMap<>();
 
     private final Map<String, Directive> httpOptions = new LinkedHashMap<>();
     private final Map<String, Long> timeouts = new HashMap<>();
@@ -103,7 +103,7 @@ final class HaproxySection {
             }
             case "timeout" -> timeout(line, line.word(1), line.word(2));
             case "clitimeout", "srvtimeout", "contimeout" -> timeout(line, line.keyword(), line.word(1));
-            case "maxconn" -> ofClients.put("maxconn", line);
+            case "maxconn" -> clientSideLines.put("maxconn", line);
             case "disabled" -> isDisabled = true;
             case "rate-limit" ->
                 throw new Unsupported(
@@ -112,9 +112,9 @@ final class HaproxySection {
                 remarks.differs(
                         line, "Weir sends no mail; let :notify run a program, or use its alerts for Prometheus");
             default -> {
-                if (MEANINGLESS.contains(line.keyword())) {
+                if (IGNORED.contains(line.keyword())) {
                     remarks.meaningless(line);
-                } else if (OF_HTTP.matcher(line.keyword()).matches()) {
+                } else if (HTTP_KEYWORDS.matcher(line.keyword()).matches()) {
                     ofHttp(line);
                 } else if (!rules.take(line, isHttp) && !pool.take(line)) {
                     remarks.unknown(line);
@@ -127,7 +127,7 @@ final class HaproxySection {
         if (!line.word(1).matches("tcp|http|health|log|spop")) {
             throw line.refusal("'" + line.word(1) + "' is no mode");
         }
-        ofClients.put("mode", line);
+        clientSideLines.put("mode", line);
     }
 
     /** Reports an unsupported HTTP directive. In "mode tcp" it is harmless, because HAProxy ignores it. */
@@ -147,9 +147,9 @@ final class HaproxySection {
     }
 
     private void option(Directive line, String name, boolean isOn) {
-        if (OF_HTTP.matcher(name).matches()) {
+        if (HTTP_KEYWORDS.matcher(name).matches()) {
             httpOptions.compute(name, (_, _) -> isOn ? line : null);
-        } else if (MEANINGLESS_OPTIONS.contains(name)) {
+        } else if (IGNORED_OPTIONS.contains(name)) {
             remarks.meaningless(line);
         } else if (!pool.option(line, name, isOn) && isOn) {
             remarks.unknown(line);
@@ -253,7 +253,7 @@ final class HaproxySection {
                 Stream.concat(Stream.of(this), backends.values().stream()).toList()) {
             matchKeys.addAll(part.rules.matchKeys());
             if (part.isHttp && !isHttp) {
-                Optional.ofNullable(part.ofClients.get("mode")).ifPresent(line -> part.remark("mode", line));
+                Optional.ofNullable(part.clientSideLines.get("mode")).ifPresent(line -> part.remark("mode", line));
             }
             idle = Math.max(
                     idle, Math.max(part.timeouts.getOrDefault("server", 0L), part.timeouts.getOrDefault("tunnel", 0L)));
@@ -266,7 +266,7 @@ final class HaproxySection {
                         "hello-timeout-ms",
                         String.valueOf(Math.clamp(
                                 millis, ProxyOption.MIN_HELLO_TIMEOUT_MS, ProxyOption.MAX_HELLO_TIMEOUT_MS))));
-        ofClients.forEach(this::remark);
+        clientSideLines.forEach(this::remark);
         Routing.Rules all = connection -> rules.refuses(connection)
                 ? Optional.empty()
                 : rules.backendOf(connection).map(backends::get).orElse(this).poolOf(connection);

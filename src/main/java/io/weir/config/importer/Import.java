@@ -153,22 +153,22 @@ public final class Import {
         if (dialect == Dialect.KEEPALIVED || !Files.exists(hostFile)) {
             return keepalived;
         }
-        Draft beside = new Draft();
+        Draft hostDraft = new Draft();
         try {
-            KeepalivedReader reader = new KeepalivedReader(beside, host.name());
-            List<Directive> directives = reader.directives(hostFile, beside.files.lines(hostFile));
-            Optional<VrrpFile> file = new VrrpText(beside, reader)
+            KeepalivedReader reader = new KeepalivedReader(hostDraft, host.name());
+            List<Directive> directives = reader.directives(hostFile, hostDraft.files.lines(hostFile));
+            Optional<VrrpFile> file = new VrrpText(hostDraft, reader)
                     .withoutTracking(Optional.of(dialect.program()).filter(_ -> !mayHaveSites()), directives);
-            if (beside.remarks.refusals().isEmpty()) {
+            if (hostDraft.remarks.refusals().isEmpty()) {
                 return file;
             }
         } catch (InvalidInput refusal) {
-            beside.remarks.refused(refusal);
+            hostDraft.remarks.refused(refusal);
         } catch (IOException unreadable) {
             throw new UnreadableException(
                     List.of(hostFile + " " + InputFiles.why(unreadable) + "; run the command as root"));
         }
-        throw new UnreadableException(beside.remarks.refusals());
+        throw new UnreadableException(hostDraft.remarks.refusals());
     }
 
     /** Whether the original program may also serve websites, which Weir cannot take over. */

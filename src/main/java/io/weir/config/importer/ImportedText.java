@@ -72,7 +72,7 @@ final class ImportedText {
     }
 
     /** Generates the file, with the additional settings in {@code further} (values in EDN). */
-    String text(Map<String, String> further) {
+    String text(Map<String, String> extraSettings) {
         List<Remarks.Remark> general = new ArrayList<>();
         Map<Draft.Service, List<Remarks.Remark>> remarks = new IdentityHashMap<>();
         for (List<Remarks.Remark> same : Remarks.grouped(draft.remarks.all())) {
@@ -110,7 +110,7 @@ final class ImportedText {
         text.set(first, " [" + text.get(first).substring(2));
         lastLineOfProxies = text.size();
         boolean endsInComment = !draft.services.isEmpty() && leftOut.contains(draft.services.getLast());
-        return String.join("\n", text) + (endsInComment ? "\n  ]" : "]") + settings(further) + "}\n";
+        return String.join("\n", text) + (endsInComment ? "\n  ]" : "]") + settings(extraSettings) + "}\n";
     }
 
     /** Whether two remarks concern the same proxy. Compares names, because Service.equals would compare all routes. */
@@ -120,7 +120,7 @@ final class ImportedText {
                 .equals(Optional.ofNullable(places.get(other.about())).map(Draft.Service::name));
     }
 
-    private String settings(Map<String, String> further) {
+    private String settings(Map<String, String> extraSettings) {
         Map<String, String> settings = new LinkedHashMap<>(draft.settings);
         if (!draft.commands.isEmpty()) {
             settings.put(
@@ -129,7 +129,7 @@ final class ImportedText {
                             .map(command -> Forms.string(command.getValue()) + " " + Forms.strings(command.getKey()))
                             .collect(Collectors.joining("\n             ", "{", "}")));
         }
-        settings.putAll(further);
+        settings.putAll(extraSettings);
         return settings.isEmpty()
                 ? ""
                 : settings.entrySet().stream()

@@ -118,10 +118,10 @@ final class InputFiles {
         };
     }
 
-    static Path beside(Path file, String name, Directive naming) {
+    static Path resolveSibling(Path file, String name, Directive naming) {
         try {
             return file.resolveSibling(name);
-        } catch (InvalidPathException wrong) {
+        } catch (InvalidPathException invalid) {
             throw naming.refusal("'" + name + "' is no name of a file");
         }
     }
@@ -149,7 +149,7 @@ final class InputFiles {
             return Stream.empty();
         } catch (IOException unreadable) {
             throw new Unsupported(directory + " " + why(unreadable) + "; import as root");
-        } catch (PatternSyntaxException wrong) {
+        } catch (PatternSyntaxException invalid) {
             throw naming.refusal("'" + glob + "' is not a valid file name pattern");
         }
         return entries.stream()

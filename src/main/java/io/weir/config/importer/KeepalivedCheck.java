@@ -19,7 +19,7 @@ final class KeepalivedCheck {
     static final Set<String> INHERITED =
             Remarks.keywords("delay_loop connect_timeout retry delay_before_retry virtualhost");
 
-    private static final Set<String> MEANINGLESS = Remarks.keywords("""
+    private static final Set<String> IGNORED = Remarks.keywords("""
             alpha warmup log_all_failures http_protocol fast_recovery enable_sni tls_compliant fwmark user regex_stack
             min_reply_length max_reply_length""");
     private static final Set<String> READ = Remarks.keywords("""
@@ -88,7 +88,7 @@ final class KeepalivedCheck {
                 .filter(one -> !Patterns.matches(one.keyword(), "(TCP|PING)_CHECK"))
                 .findFirst()
                 .orElse(checkers.getFirst());
-        checkers.stream().filter(other -> other != checker).forEach(this::further);
+        checkers.stream().filter(other -> other != checker).forEach(this::remarkExtraCheck);
         Map<String, Directive> lines = new HashMap<>();
         Stream.concat(ofVirtualServer.stream(), real.block.stream().filter(line -> INHERITED.contains(line.keyword())))
                 .forEach(line -> lines.put(line.keyword(), line));
@@ -108,7 +108,7 @@ final class KeepalivedCheck {
         return keys;
     }
 
-    private void further(Directive line) {
+    private void remarkExtraCheck(Directive line) {
         remarks.differs(
                 line,
                 "a target has one check with one request, so this one is left out; write one of :type :command to ask for more");
@@ -128,11 +128,11 @@ final class KeepalivedCheck {
         String keyword =
                 line.keyword().equals("nb_get_retry") && checker.keyword().endsWith("_GET") ? "retry" : line.keyword();
         if (Patterns.matches(keyword, "url|host") && lines.containsKey(keyword)) {
-            further(line);
+            remarkExtraCheck(line);
         } else if (READ.contains(keyword) || INHERITED.contains(keyword)) {
             lines.put(keyword, line);
             line.block.forEach(inner -> take(checker, inner, lines));
-        } else if (MEANINGLESS.contains(keyword)) {
+        } else if (IGNORED.contains(keyword)) {
             remarks.meaningless(line);
         } else if (Patterns.matches(keyword, "bindto|bind_if|bind_port")) {
             remarks.differs(

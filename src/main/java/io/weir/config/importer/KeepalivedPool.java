@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 /** Converts the real servers and the scheduler of one keepalived virtual server. */
 final class KeepalivedPool {
 
-    private static final Set<String> MEANINGLESS = Remarks.keywords("""
+    private static final Set<String> IGNORED = Remarks.keywords("""
             nat_mask alpha omega ha_suspend warmup smtp_alert snmp_name inhibit_on_failure sorry_server_inhibit ip_family lthreshold sh-fallback
             mh-fallback flag-1 flag-3 log_all_failures nb_get_retry""");
 
@@ -25,7 +25,7 @@ final class KeepalivedPool {
      * Common keywords, for detecting typos. An unknown keyword that is one edit away from one of these is reported as a
      * typo. Other unknown keywords may come from a fork of keepalived, so they are reported as unsupported.
      */
-    private static final List<String> USUAL = List.of(
+    private static final List<String> COMMON_KEYWORDS = List.of(
             "weight",
             "nat_mask",
             "delay_loop",
@@ -126,10 +126,10 @@ final class KeepalivedPool {
     }
 
     private void other(Directive line) {
-        if (MEANINGLESS.contains(line.keyword())) {
+        if (IGNORED.contains(line.keyword())) {
             remarks.meaningless(line);
         } else if (!KeepalivedCheck.INHERITED.contains(line.keyword())) {
-            Spelling.mistyped(line.keyword(), USUAL)
+            Spelling.mistyped(line.keyword(), COMMON_KEYWORDS)
                     .ifPresentOrElse(
                             meant -> remarks.differs(
                                     line,

@@ -29,13 +29,13 @@ final class KeepalivedVirtualServers {
     }
 
     /** Whether a top-level directive configures IPVS. */
-    static boolean isOfIpvs(Directive directive) {
+    static boolean isIpvsBlock(Directive directive) {
         return Patterns.matches(directive.keyword(), "virtual_server(_group)?|local_address_group|SSL");
     }
 
     void read() {
         top.stream()
-                .filter(KeepalivedVirtualServers::isOfIpvs)
+                .filter(KeepalivedVirtualServers::isIpvsBlock)
                 .forEach(group -> groups.put(group.keyword() + " " + group.wordOr(1, ""), group));
         remarks.each(top, directive -> {
             if (directive.keyword().equals("virtual_server")) {
@@ -44,7 +44,7 @@ final class KeepalivedVirtualServers {
                 remarks.differs(
                         directive,
                         "checks neither present nor verify a certificate; write one of :type :command if the servers ask for one");
-            } else if (!isOfIpvs(directive)) {
+            } else if (!isIpvsBlock(directive)) {
                 misplaced(directive);
             }
         });

@@ -15,10 +15,10 @@ import java.util.stream.Stream;
  */
 final class NginxFile {
 
-    private static final Pattern OF_THE_PROCESS = Pattern.compile(
+    private static final Pattern PROCESS_KEYWORDS = Pattern.compile(
             "user|worker_.*|pid|error_log|events|load_module|daemon|master_process|env|pcre_jit|lock_file|thread_pool|timer_resolution|working_directory|ssl_engine");
     /** The directives allowed in a server block that serves only nginx's status page. */
-    private static final Pattern OF_A_STATUS_PAGE = Pattern.compile(
+    private static final Pattern STATUS_PAGE_KEYWORDS = Pattern.compile(
             "listen|server_name|location|stub_status|vhost_traffic_status.*|check_status|access_log|error_log|allow|deny"
                     + "|auth_basic.*|satisfy|ssl_.*|default_type|server_tokens|log_not_found|keepalive_timeout|add_header");
 
@@ -43,7 +43,7 @@ final class NginxFile {
             } else if (directive.keyword().equals("mail")
                     || directive.all("location").findAny().isPresent()) {
                 remarks.breaks(directive, "Weir reads neither HTTP nor mail; keep nginx running for this block");
-            } else if (OF_THE_PROCESS.matcher(directive.keyword()).matches()) {
+            } else if (PROCESS_KEYWORDS.matcher(directive.keyword()).matches()) {
                 remarks.meaningless(directive);
             } else if (isBody) {
                 stream.add(directive);
@@ -77,7 +77,7 @@ final class NginxFile {
         return all.stream().anyMatch(inner -> inner.keyword().contains("_status"))
                 && all.stream()
                         .allMatch(inner ->
-                                OF_A_STATUS_PAGE.matcher(inner.keyword()).matches()
+                                STATUS_PAGE_KEYWORDS.matcher(inner.keyword()).matches()
                                         || (inner.keyword().equals("return")
                                                 && inner.wordOr(1, "").startsWith("4")));
     }

@@ -27,7 +27,7 @@ final class NginxReader {
     }
 
     private void include(Directive include, List<Directive> into, int depth, Optional<Directive> owner) {
-        List<Path> files = InputFiles.matching(InputFiles.beside(main, include.word(1), include), include);
+        List<Path> files = InputFiles.matching(InputFiles.resolveSibling(main, include.word(1), include), include);
         if (files.isEmpty()
                 && owner.filter(block -> block.keyword().matches("server|geo|map"))
                         .isPresent()) {

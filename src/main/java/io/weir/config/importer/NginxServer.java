@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 /** A {@code server} block of nginx's stream module, including the directives that it inherits. */
 final class NginxServer {
 
-    private static final Pattern MEANINGLESS = Pattern.compile("""
+    private static final Pattern IGNORED = Pattern.compile("""
             (?x) access_log | error_log | log_format | open_log_file_cache | resolver_timeout | tcp_nodelay | preread_buffer_size | status_zone | (variables|map|server_names)_hash_.* | limit_conn_(zone|log_level|dry_run) | ssl_(?!preread).* | proxy_ssl_.* | set_real_ip_from
             | proxy_(buffer_size|connect_timeout|next_upstream_timeout|socket_keepalive|half_close|protocol_timeout|session_drop)""");
     private static final Set<String> SWITCHES =
@@ -120,7 +120,7 @@ final class NginxServer {
                         throw directive.refusal("'" + keyword + "' is on or off");
                     }
                     values.put(keyword, directive);
-                } else if (MEANINGLESS.matcher(keyword).matches()) {
+                } else if (IGNORED.matcher(keyword).matches()) {
                     remarks.meaningless(directive);
                 } else {
                     remarks.unknown(directive);

@@ -31,7 +31,7 @@ final class ProxyText {
             "algorithm",
             "session-persistence");
     /** These keys change what the servers receive, so all server pools of a proxy must use the same values. */
-    private static final Set<String> VITAL = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
+    private static final Set<String> MUST_AGREE = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
 
     private static final String INDENT = "\n   ";
 
@@ -221,7 +221,7 @@ final class ProxyText {
     private void conflict(Pool pool, String key, Pool leading) {
         String text = "one proxy has one :" + key + ", and takes that of line " + leading.origin.line.number();
         boolean isPersistence = key.equals("session-persistence");
-        if (VITAL.contains(key)) {
+        if (MUST_AGREE.contains(key)) {
             remarks.breaks(pool.origin, text + "; make them alike, or give these servers a listener of their own");
         } else if (pool.servers.size() > 1 && (!isPersistence || isStored(pool) || isStored(leading))) {
             remarks.differs(pool.origin, text);

@@ -107,11 +107,11 @@ final class Remarks {
 
     /** Groups remarks that have the same text, severity and file. The groups are in order of first occurrence. */
     static Collection<List<Remark>> grouped(List<Remark> remarks) {
-        Map<List<Object>, List<Remark>> alike = new LinkedHashMap<>();
-        remarks.forEach(remark -> alike.computeIfAbsent(
+        Map<List<Object>, List<Remark>> groups = new LinkedHashMap<>();
+        remarks.forEach(remark -> groups.computeIfAbsent(
                         List.of(remark.severity(), remark.about().line.file(), remark.text()), _ -> new ArrayList<>())
                 .add(remark));
-        return alike.values();
+        return groups.values();
     }
 
     static List<String> lineNumbers(List<Remark> remarks) {

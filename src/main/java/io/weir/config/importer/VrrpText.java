@@ -209,7 +209,7 @@ final class VrrpText {
                         .anyMatch(block -> block.keyword().equals("virtual_server") && !carried.contains(block))) {
             return;
         }
-        top.stream().filter(KeepalivedVirtualServers::isOfIpvs).forEach(this::remove);
+        top.stream().filter(KeepalivedVirtualServers::isIpvsBlock).forEach(this::remove);
         top.stream()
                 .flatMap(directive -> directive.block.stream())
                 .filter(line -> line.keyword().matches("lvs_(sync_daemon|flush|timeouts|notify_fifo).*"))
@@ -247,7 +247,7 @@ final class VrrpText {
     /** Whether the file runs any scripts. If it does, adding enable_script_security could disable them. */
     private static boolean hasScripts(List<Directive> top) {
         return top.stream()
-                .filter(block -> !KeepalivedVirtualServers.isOfIpvs(block))
+                .filter(block -> !KeepalivedVirtualServers.isIpvsBlock(block))
                 .flatMap(block -> block.block.stream())
                 .anyMatch(line -> line.keyword().matches("notify(_.*)?|(.*_)?script")
                         && !line.keyword().equals("track_script"));

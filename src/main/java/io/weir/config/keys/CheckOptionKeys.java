@@ -32,9 +32,9 @@ final class CheckOptionKeys {
     private static final Kind<Payload> EXPECT =
             payload(List.of(Form.HEX, Form.REGEX), "write a string, {:hex \"0a 0b\"} or {:regex \"^OK\"}");
 
-    private static final String SOME_STEPS = "write a vector of {:send … :expect …}";
+    private static final String STEPS_HINT = "write a vector of {:send … :expect …}";
     private static final Kind<List<Step>> STEPS = Kind.atLeastOne(
-            Kind.vectorOf(Structure.<Step>of(SOME_STEPS, keys -> Optional.of(step(keys))), SOME_STEPS), SOME_STEPS);
+            Kind.vectorOf(Structure.<Step>of(STEPS_HINT, keys -> Optional.of(step(keys))), STEPS_HINT), STEPS_HINT);
 
     private static final Kind<List<String>> HEADERS = Kind.mapOf(
                     Kind.text("[\\x20-\\x7e]*", "a header's value is one line of ASCII"),
@@ -115,13 +115,13 @@ final class CheckOptionKeys {
         }
     }
 
-    private static void only(Keys<CheckOptions> keys, Type type, Set<Type> having, String... names) {
+    private static void only(Keys<CheckOptions> keys, Type type, Set<Type> allowedTypes, String... names) {
         for (String name : names) {
-            if (keys.has(name) && !having.contains(type)) {
+            if (keys.has(name) && !allowedTypes.contains(type)) {
                 keys.refuse(
                         name,
                         "a check of :type :" + EnumKeywords.of(type) + " has none: write :type "
-                                + having.stream()
+                                + allowedTypes.stream()
                                         .map(other -> ":" + EnumKeywords.of(other))
                                         .collect(Collectors.joining(" or ")));
             }
@@ -161,9 +161,9 @@ final class CheckOptionKeys {
                 text -> {
                     try {
                         return new Payload(form, text);
-                    } catch (PatternSyntaxException wrong) {
+                    } catch (PatternSyntaxException invalid) {
                         throw new IllegalArgumentException(
-                                "it is no regular expression: " + wrong.getDescription(), wrong);
+                                "it is no regular expression: " + invalid.getDescription(), invalid);
                     }
                 },
                 Payload::text,

@@ -19,8 +19,8 @@ public final class ListenKeys {
 
     static final String ALLOWED = "write a map such as {:address \"192.0.2.80\" :port 80}";
 
-    private static final String SOME_INTERFACES = "write a vector of interface names, at least one";
-    private static final String SOME_PROTOCOLS = "write a vector of :tcp and :udp, at least one";
+    private static final String INTERFACES_HINT = "write a vector of interface names, at least one";
+    private static final String PROTOCOLS_HINT = "write a vector of :tcp and :udp, at least one";
 
     /**
      * A list of distinct interface names. As in the kernel's dev_valid_name, a name has no slash, colon or blank, and
@@ -30,14 +30,14 @@ public final class ListenKeys {
             Kind.text(
                     "(?!\\.{1,2}$)[\\x21-\\x2e\\x30-\\x39\\x3b-\\x7e]{1,15}",
                     "an interface name is 1 to 15 characters without / : or blanks"),
-            SOME_INTERFACES);
+            INTERFACES_HINT);
 
-    static final Kind<List<String>> AT_LEAST_ONE = Kind.atLeastOne(INTERFACES, SOME_INTERFACES);
+    static final Kind<List<String>> AT_LEAST_ONE = Kind.atLeastOne(INTERFACES, INTERFACES_HINT);
     private static final Kind<IpAddress> VIP = Kind.address().checked(ListenKeys::refuseNoHost);
-    private static final String SOME_ADDRESSES = "write a vector of addresses, at least one";
+    private static final String ADDRESSES_HINT = "write a vector of addresses, at least one";
 
     private static final Kind<List<IpAddress>> ADDRESSES =
-            Kind.atLeastOne(Kind.distinct(VIP, SOME_ADDRESSES), SOME_ADDRESSES);
+            Kind.atLeastOne(Kind.distinct(VIP, ADDRESSES_HINT), ADDRESSES_HINT);
 
     private static final Kind<List<IpAddress>> ADDRESS = Kind.of(
             value -> value.word().filter("local"::equals).isPresent()
@@ -47,7 +47,7 @@ public final class ListenKeys {
             VIP::schema);
 
     private static final Kind<List<Protocol>> PROTOCOLS =
-            Kind.atLeastOne(Kind.distinct(Kind.oneOf(Protocol.class), SOME_PROTOCOLS), SOME_PROTOCOLS);
+            Kind.atLeastOne(Kind.distinct(Kind.oneOf(Protocol.class), PROTOCOLS_HINT), PROTOCOLS_HINT);
 
     public static final Structure<Listen> STRUCTURE = Structure.of(ALLOWED, ListenKeys::read)
             .named("Listen", Map.of("oneOf", JsonSchema.either("port", "ports")));

@@ -63,10 +63,10 @@ public final class PrefixFiles {
                     ? "it does not exist"
                     : unreadable instanceof AccessDeniedException ? "this user may not" : unreadable.getMessage();
             throw new IllegalArgumentException("cannot read " + file + ": " + why, unreadable);
-        } catch (SavedText.NoTextException wrong) {
-            throw new IllegalArgumentException(file + ": line " + wrong.line() + " " + wrong.getMessage(), wrong);
-        } catch (IllegalArgumentException wrong) {
-            throw new IllegalArgumentException(file + ": " + wrong.getMessage(), wrong);
+        } catch (SavedText.NoTextException invalid) {
+            throw new IllegalArgumentException(file + ": line " + invalid.line() + " " + invalid.getMessage(), invalid);
+        } catch (IllegalArgumentException invalid) {
+            throw new IllegalArgumentException(file + ": " + invalid.getMessage(), invalid);
         }
         throw new IllegalArgumentException(file + " is no regular file of at most " + (MAX_BYTES >> 20) + " MiB");
     }

@@ -50,8 +50,8 @@ final class PrefixesKind {
         }
         try {
             return Optional.of(PrefixFiles.contentOf(named));
-        } catch (IllegalArgumentException wrong) {
-            return value.refuse(String.valueOf(wrong.getMessage()));
+        } catch (IllegalArgumentException invalid) {
+            return value.refuse(String.valueOf(invalid.getMessage()));
         }
     }
 }

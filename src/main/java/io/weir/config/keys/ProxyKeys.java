@@ -32,7 +32,7 @@ public final class ProxyKeys {
     private static final Kind<Duration> HELLO_TIMEOUT =
             Kind.millis(ProxyOption.MIN_HELLO_TIMEOUT_MS, ProxyOption.MAX_HELLO_TIMEOUT_MS);
 
-    private static final String SOME_ADDRESSES = "write :auto, or a vector of addresses such as [\"10.0.0.81\"]";
+    private static final String ADDRESSES_HINT = "write :auto, or a vector of addresses such as [\"10.0.0.81\"]";
 
     /** Accepts a list of source NAT addresses, or {@code :auto}, which is read as an empty list. */
     static final Kind<List<IpAddress>> SOURCE_ADDRESSES = sourceAddresses();
@@ -191,8 +191,8 @@ public final class ProxyKeys {
 
     private static Kind<List<IpAddress>> sourceAddresses() {
         Kind<Optional<List<IpAddress>>> listed = Kind.orAuto(Kind.atLeastOne(
-                Kind.vectorOf(Kind.hostAddress("write an address that the targets reach this host by"), SOME_ADDRESSES),
-                SOME_ADDRESSES));
+                Kind.vectorOf(Kind.hostAddress("write an address that the targets reach this host by"), ADDRESSES_HINT),
+                ADDRESSES_HINT));
         Reader<List<IpAddress>> reader = value -> listed.read(value).flatMap(some -> {
             try {
                 return Optional.of(Settings.DEFAULT

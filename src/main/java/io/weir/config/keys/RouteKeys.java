@@ -16,11 +16,11 @@ import java.util.function.Function;
 
 public final class RouteKeys {
 
-    private static final String SOME_SOURCE = "write a prefix, an address or a host name as a string";
-    private static final String SOME_HOSTNAME = "write a DNS name as a string, *. may be its first label";
+    private static final String SOURCE_HINT = "write a prefix, an address or a host name as a string";
+    private static final String HOSTNAME_HINT = "write a DNS name as a string, *. may be its first label";
 
-    public static final Kind<Source> SOURCE = Kind.parsed(RouteKeys::source, Source::text, SOME_SOURCE);
-    public static final Kind<String> HOSTNAME = Kind.parsed(SniRoute::normalised, SOME_HOSTNAME);
+    public static final Kind<Source> SOURCE = Kind.parsed(RouteKeys::source, Source::text, SOURCE_HINT);
+    public static final Kind<String> HOSTNAME = Kind.parsed(SniRoute::normalised, HOSTNAME_HINT);
 
     private static final Map<String, Object> TARGETS_ONCE = Map.of("oneOf", JsonSchema.either("target", "targets"));
 
@@ -34,7 +34,7 @@ public final class RouteKeys {
     public static Structure<SourceRoute> ofSources(Kind<Group> group) {
         return Structure.<SourceRoute>of("a source route is a map with :source and :target", keys -> {
                     Optional<Source> source = keys.key("source", "clients: a prefix, an address, or a host name")
-                            .required(SOURCE, SOME_SOURCE, SourceRoute::source);
+                            .required(SOURCE, SOURCE_HINT, SourceRoute::source);
                     Optional<Group> targets = targets(keys, group, SourceRoute::group);
                     boolean persistent = persistence(keys, SourceRoute::sessionPersistence);
                     return source.flatMap(from -> targets.map(to -> new SourceRoute(from, to, persistent)));
@@ -45,7 +45,7 @@ public final class RouteKeys {
     public static Structure<SniRoute> ofNames(Kind<Group> group) {
         return Structure.<SniRoute>of("an SNI route is a map with :sni-hostname and :target", keys -> {
                     Optional<String> hostname = keys.key("sni-hostname", "TLS name; `*.example.com` matches one label")
-                            .required(HOSTNAME, SOME_HOSTNAME, SniRoute::hostname);
+                            .required(HOSTNAME, HOSTNAME_HINT, SniRoute::hostname);
                     Optional<Group> targets = targets(keys, group, SniRoute::group);
                     boolean persistent = persistence(keys, SniRoute::sessionPersistence);
                     return hostname.flatMap(name -> targets.map(to -> new SniRoute(name, to, persistent)));

@@ -19,15 +19,15 @@ import java.util.Optional;
 
 public final class SettingsKeys {
 
-    private static final String SOME_PROGRAM =
+    private static final String PROGRAM_HINT =
             "write the whole path of a program and its arguments, such as [\"/usr/local/bin/check\" \"-q\"]";
 
     private static final Kind<Map<String, List<String>>> COMMANDS = Kind.mapOf(
-            Kind.vectorOf(Kind.text("[^\\x00]*", SOME_PROGRAM), SOME_PROGRAM)
+            Kind.vectorOf(Kind.text("[^\\x00]*", PROGRAM_HINT), PROGRAM_HINT)
                     .checked((value, words) ->
                             !words.isEmpty() && words.getFirst().startsWith("/")
                                     ? Optional.of(words)
-                                    : value.refuse(SOME_PROGRAM)),
+                                    : value.refuse(PROGRAM_HINT)),
             "write a map such as {\"NAME\" [\"/usr/local/bin/check\"]}");
 
     public static final Structure<Settings> STRUCTURE = Structure.of(

@@ -158,7 +158,7 @@ public final class TargetKeys {
                         .maybe(
                                 CONNECTIONS,
                                 "no limit",
-                                options -> Optional.of(options.maxConnections()).filter(most -> most > 0))
+                                options -> Optional.of(options.maxConnections()).filter(limit -> limit > 0))
                         .orElse(0));
     }
 

@@ -272,7 +272,7 @@ public final class IneffectiveSettings {
             Proxy proxy = desired.proxies().get(i);
             String path = Paths.item("proxies", i);
             proxy.option(ProxyOption.HEALTH_CHECK)
-                    .ifPresent(check -> onlyOfHttp(Paths.key(path, "health-check"), check.type()));
+                    .ifPresent(check -> warnOfHttpOnlyKeys(Paths.key(path, "health-check"), check.type()));
             checks(Paths.key(path, "default-target"), proxy, proxy.defaultGroup());
             for (int j = 0; j < proxy.sourceRoutes().size(); j++) {
                 String route = Paths.item(Paths.key(path, "source-routes"), j);
@@ -296,12 +296,12 @@ public final class IneffectiveSettings {
                 warn(place, "this check" + NEVER);
                 return; // warn once per group, because its targets usually have the same check
             }
-            check.ifPresent(found -> onlyOfHttp(place, found.type()));
+            check.ifPresent(found -> warnOfHttpOnlyKeys(place, found.type()));
         }
     }
 
     /** Warns about HTTP-only keys in a health check that does not use HTTP. */
-    private void onlyOfHttp(String check, HealthCheck.Type type) {
+    private void warnOfHttpOnlyKeys(String check, HealthCheck.Type type) {
         if (type == HealthCheck.Type.HTTP || type == HealthCheck.Type.HTTPS || type == HealthCheck.Type.NONE) {
             return;
         }

@@ -57,7 +57,7 @@ record InterfacePlacement(
         Map<IpAddress, Held> gateways = new LinkedHashMap<>();
         if (request.peer().isPresent() && request.mode() == Mode.NAT) {
             families(request).forEach(family -> requireGateway(family, request));
-            request.gateways().forEach(gateway -> gateways.put(gateway, beside(gateway, request, network)));
+            request.gateways().forEach(gateway -> gateways.put(gateway, placeGateway(gateway, request, network)));
         }
         RequestConflicts.refuseUseless(request);
         Set<IpAddress> hairpins = request.vips().stream()
@@ -273,7 +273,7 @@ record InterfacePlacement(
     }
 
     /** Finds the interface for a gateway address. For a link-local gateway, returns the interface of the backends. */
-    private static Held beside(IpAddress gateway, SetupRequest request, Network network) {
+    private static Held placeGateway(IpAddress gateway, SetupRequest request, Network network) {
         if (gateway.isLinkLocal()) {
             return request.targets().stream()
                     .filter(target -> target.address().family() == gateway.family())

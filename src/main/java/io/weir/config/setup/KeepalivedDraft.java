@@ -45,14 +45,14 @@ final class KeepalivedDraft {
                 .forEach((vip, name) ->
                         vips.put(vip, new Place(name, vip.family().bits())));
         place.sources()
-                .forEach((source, beside) -> vips.put(
+                .forEach((source, placement) -> vips.put(
                         source,
-                        new Place(beside.interfaceName(), source.family().bits())));
+                        new Place(placement.interfaceName(), source.family().bits())));
         Map<IpAddress, Place> gateways = new LinkedHashMap<>();
         place.gateways()
-                .forEach((gateway, beside) -> gateways.put(
+                .forEach((gateway, placement) -> gateways.put(
                         gateway,
-                        new Place(beside.interfaceName(), beside.network().prefixLength())));
+                        new Place(placement.interfaceName(), placement.network().prefixLength())));
         int clients = number(request.vips().getFirst());
 
         Optional<Unicast> unicast = network.addresses().stream()

@@ -99,7 +99,7 @@ public final class Setup {
     /** Returns the addresses to configure on this host, with their interfaces. Empty if keepalived manages them. */
     private Stream<Map.Entry<IpAddress, String>> ownAddresses() {
         Map<IpAddress, String> wanted = new LinkedHashMap<>(request.peering().isPresent() ? Map.of() : place.clients());
-        place.sources().forEach((source, beside) -> wanted.put(source, beside.interfaceName()));
+        place.sources().forEach((source, placement) -> wanted.put(source, placement.interfaceName()));
         return wanted.entrySet().stream().filter(_ -> !request.isPair());
     }
 
