@@ -150,7 +150,8 @@ public final class ConfigFile {
             throw ConfigException.of(
                     fileName,
                     List.of(OtherFormat.in(text)
-                            .orElseGet(() -> new ConfigFinding("", invalid.line(), String.valueOf(invalid.getMessage())))));
+                            .orElseGet(() ->
+                                    new ConfigFinding("", invalid.line(), String.valueOf(invalid.getMessage())))));
         }
     }
 
@@ -229,7 +230,7 @@ public final class ConfigFile {
         return Stream.of(
                         Exposures.note(desired).stream(),
                         Stream.of(
-                                        "with :revisions true, its proxies and common settings are only the first revision: 'weir apply' and 'weir edit' change them")
+                                        "with :revisions true, this file's proxies and common settings are only the first revision: 'weir apply' and 'weir edit' change them")
                                 .filter(_ -> desired.settings().revisions()
                                         && !desired.proxies().isEmpty()),
                         IneffectiveSettings.quicNotes(desired),

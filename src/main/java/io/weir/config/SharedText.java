@@ -146,7 +146,7 @@ public final class SharedText {
                 .forEach(
                         change -> errors.put(
                                 change.path(),
-                                "is each node's own, and no part of a revision: change it in the node's file and run 'weir reload', and leave it out here"));
+                                "is a per-node setting, not part of a revision: change it in the node's file and run 'weir reload', and leave it out here"));
         return errors;
     }
 

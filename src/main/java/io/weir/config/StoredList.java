@@ -102,7 +102,7 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
                     List.of(new ConfigError(
                             "",
                             0,
-                            "a line ';; weir-list' is damaged or of a later version: remove it, or upgrade weir")));
+                            "a line ';; weir-list' is damaged or from a newer version: remove it, or upgrade weir")));
         }
         return lists;
     }

@@ -41,7 +41,7 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
         }
         if (proxy.option(ProxyOption.LOCAL_CLIENTS)) {
             found.add(
-                    "in :mode :dsr a target's answers cannot reach programs on this host, because both have the VIP: leave :local-clients out, or write :mode :full-nat");
+                    "in :mode :dsr a target's replies cannot reach programs on this host, because both have the VIP: leave :local-clients out, or write :mode :full-nat");
         }
         if (proxy.option(ProxyOption.PROXY_PROTOCOL).isPresent()) {
             found.add(

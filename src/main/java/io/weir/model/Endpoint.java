@@ -22,7 +22,7 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
             requirePort(port);
         }
         if (zone.isPresent() && !zone.get().matches("[^\\s/%\\[\\]]{1,15}")) {
-            throw new IllegalArgumentException("'" + zone.get() + "' is no interface name");
+            throw new IllegalArgumentException("'" + zone.get() + "' is not a valid interface name");
         }
         if (zone.isPresent() && !address.isLinkLocal()) {
             throw new IllegalArgumentException("only a link-local address has a zone, not " + address);
@@ -66,12 +66,14 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
         if (colon < 1
                 || (!bracketed && text.indexOf(':') != colon)
                 || !PORT.matcher(text.substring(colon + 1)).matches()) {
-            throw new AdvisingException("'" + text + "' is no endpoint: write 10.0.0.1:80 or [2001:db8::1]:80");
+            throw new AdvisingException(
+                    "'" + text + "' is not a valid endpoint: write 10.0.0.1:80 or [2001:db8::1]:80");
         }
         String address = bracketed ? text.substring(1, colon - 1) : text.substring(0, colon);
         Endpoint endpoint = of(address, Integer.parseInt(text.substring(colon + 1)));
         if (bracketed && endpoint.address().family() == IpAddress.Family.V4) {
-            throw new IllegalArgumentException("'" + text + "' is no endpoint: only IPv6 addresses have brackets");
+            throw new IllegalArgumentException(
+                    "'" + text + "' is not a valid endpoint: only IPv6 addresses have brackets");
         }
         return endpoint;
     }

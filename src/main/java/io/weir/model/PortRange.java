@@ -26,7 +26,7 @@ public record PortRange(int first, int last) implements Comparable<PortRange> {
     public static PortRange parse(String text) {
         String[] ends = text.strip().split("\\s*-\\s*", 3);
         if (ends.length > 2 || !ends[0].matches("[0-9]{1,9}") || !ends[ends.length - 1].matches("[0-9]{1,9}")) {
-            throw new IllegalArgumentException("'" + text + "' is no range of ports; write \"10000-10100\"");
+            throw new IllegalArgumentException("'" + text + "' is not a port range; write \"10000-10100\"");
         }
         return new PortRange(Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1]));
     }

@@ -63,7 +63,7 @@ final class ServerName {
     }
 
     private void refuseCommonMistakes(String name) {
-        refuseIf(name.isEmpty(), "is no host name; write one such as api.example.com");
+        refuseIf(name.isEmpty(), "is not a valid host name; write one such as api.example.com");
         refuseIf(name.equals("*"), "would match every name; write its targets as the proxy's default target");
         refuseIf(
                 ADDRESS.matcher(name).matches(),
@@ -75,7 +75,9 @@ final class ServerName {
     }
 
     private String label(String label) {
-        refuseIf(label.contains("*"), "is no host name; write a DNS name as a string, *. may be its first label");
+        refuseIf(
+                label.contains("*"),
+                "is not a valid host name; write a DNS name as a string, *. may be its first label");
         refuseIf(label.isEmpty(), "has an empty label; write one dot between labels");
         refuseCharacter(FORBIDDEN.matcher(label));
         refuseIf(
@@ -92,7 +94,9 @@ final class ServerName {
         refuseCharacter(STRAY_JOINER.matcher(label));
         refuseCharacter(LEADING_MARK.matcher(label));
         refuseIf(label.startsWith("xn--"), "is partly encoded; write each label in Unicode or as xn--…");
-        refuseIf(Idna.mixesDirections(label), "mixes directions of writing; write each label in one");
+        refuseIf(
+                Idna.mixesDirections(label),
+                "mixes left-to-right and right-to-left text; use one direction in each label");
         return "xn--" + Punycode.encode(label);
     }
 

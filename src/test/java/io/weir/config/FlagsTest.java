@@ -39,10 +39,10 @@ final class FlagsTest {
                 .hasMessage("""
                         --interface: is missing; name the interface to listen on, such as --interface eth0
                         --port: 0 is below 1; ports are 1-65535
-                        --target: '10.0.0.1' is no endpoint: write 10.0.0.1:80 or [2001:db8::1]:80""");
+                        --target: '10.0.0.1' is not a valid endpoint: write 10.0.0.1:80 or [2001:db8::1]:80""");
         assertThatThrownBy(() -> new Flags(List.of("eth0", "a b"), 80, "0.0.0.0:80").desired())
                 .hasMessage("""
                         --interface[1]: found the string "a b"; an interface name is 1 to 15 characters without / : or blanks
-                        --target: 0.0.0.0 is the address of no host; a target is one host""");
+                        --target: 0.0.0.0 is not a host address; a target is one host""");
     }
 }

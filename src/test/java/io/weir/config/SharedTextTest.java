@@ -76,9 +76,9 @@ class SharedTextTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            :udp-timeout-sec 40 | :commands {"x" ["/bin/true"]}             | is each node's own
-            :udp-timeout-sec 40 | :admin-api {:enabled false}               | is each node's own
-            :udp-timeout-sec 40 | :pin-path "/sys/fs/bpf/other"             | is each node's own
+            :udp-timeout-sec 40 | :commands {"x" ["/bin/true"]}             | is a per-node setting
+            :udp-timeout-sec 40 | :admin-api {:enabled false}               | is a per-node setting
+            :udp-timeout-sec 40 | :pin-path "/sys/fs/bpf/other"             | is a per-node setting
             :listen {:port 80}  | :listen {:port 80} :deny {:file "/etc/x"} | only files in the directory
             """)
     void a_cluster_wide_configuration_cannot_change_node_settings_or_read_arbitrary_files(

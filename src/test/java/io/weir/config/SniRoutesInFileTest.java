@@ -30,7 +30,7 @@ class SniRoutesInFileTest {
         assertThat(file.warnings())
                 .singleElement()
                 .asString()
-                .startsWith("tls.edn:4: proxies[0].sni-routes[0].target.health-check: this check is never made");
+                .startsWith("tls.edn:4: proxies[0].sni-routes[0].target.health-check: this check never runs");
     }
 
     @Test

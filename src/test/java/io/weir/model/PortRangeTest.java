@@ -57,7 +57,7 @@ class PortRangeTest {
         assertThat(open.orPort(5060)).isEqualTo(Endpoint.of("10.0.0.1", 5060));
         assertThat(Endpoint.of("10.0.0.1", 80).orPort(5060)).isEqualTo(Endpoint.of("10.0.0.1", 80));
         assertThatThrownBy(() -> Endpoint.parse("10.0.0.1:any"))
-                .hasMessage("'10.0.0.1:any' is no endpoint: write 10.0.0.1:80 or [2001:db8::1]:80");
+                .hasMessage("'10.0.0.1:any' is not a valid endpoint: write 10.0.0.1:80 or [2001:db8::1]:80");
         assertThatThrownBy(() -> Endpoint.parse("10.0.0.1:0")).hasMessage("a port is 1 to 65535, not 0");
     }
 }

@@ -42,8 +42,8 @@ class ServerNameTest {
 
     @ParameterizedTest
     @CsvSource({
-        "'', is no host name",
-        "., is no host name",
+        "'', is not a valid host name",
+        "., is not a valid host name",
         "*, default target",
         "*.*.example, first label",
         "a*.example, first label",
@@ -68,7 +68,7 @@ class ServerNameTest {
         "b\ufffdcher.example, U+FFFD",
         "-a.example, hyphen",
         "xn--bü.example, partly encoded",
-        "aא.example, directions"
+        "aא.example, one direction"
     })
     void an_invalid_name_is_refused_with_the_reason(String typed, String why) {
         assertThatThrownBy(() -> SniRoute.normalised(typed))

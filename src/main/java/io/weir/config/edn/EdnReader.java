@@ -220,9 +220,9 @@ public final class EdnReader {
                     && items.stream().anyMatch(item -> item instanceof Edn.Word word && Secrets.isKey(word.name()));
             throw new SyntaxException(
                     line,
-                    "a map has pairs of key and value; the last of this one, "
+                    "a map needs pairs of key and value; its last item, "
                             + (mayBeSecret ? "a string" : last.description()) + " on line "
-                            + last.line() + ", stands alone");
+                            + last.line() + ", has no value");
         }
         List<Edn.Entry> entries = new ArrayList<>();
         for (int i = 0; i < items.size(); i += 2) {
@@ -306,6 +306,7 @@ public final class EdnReader {
     /** Adapts the library's message to our style: lower case, and no final period. */
     private static String sentence(EdnSyntaxException refused) {
         String excerpt = Excerpt.of(refused);
-        return Character.toLowerCase(excerpt.charAt(0)) + excerpt.substring(1, excerpt.length() - (excerpt.endsWith(".") ? 1 : 0));
+        return Character.toLowerCase(excerpt.charAt(0))
+                + excerpt.substring(1, excerpt.length() - (excerpt.endsWith(".") ? 1 : 0));
     }
 }

@@ -36,11 +36,11 @@ public final class SyntaxHints {
             Form.of("([0-9]+-[0-9]+)", "a range of ports is written in quotes: \"$1\""),
             Form.of("([0-9]+(?:\\.[0-9]+){2,}\\S*)", "an address is written in quotes: \"$1\""),
             Form.of("(:?[0-9A-Fa-f]*:[0-9A-Fa-f:.]*:\\S*)", "an address is written in quotes: \"$1\""),
-            Form.of("([0-9]+[0-9.]*)%", "a number has no %: write $1, or a part of 1 where a rate is asked for"),
+            Form.of("([0-9]+[0-9.]*)%", "a number has no %: write $1, or a fraction of 1 for a rate"),
             Form.of(
                     "([0-9]+(?:\\.[0-9]+)?)[A-Za-zµ]+",
                     "a number has no unit: write $1, in the unit that the key names"),
-            Form.of(":", "a colon stands alone: the name of a key follows it at once, as in :port 80"));
+            Form.of(":", "a colon stands alone: write the key's name directly after it, as in :port 80"));
 
     private static final Pattern HEXADECIMAL = Pattern.compile("0[xX]([0-9A-Fa-f]{1,15})");
     private static final Pattern RATIO = Pattern.compile("([0-9]{1,9})/([0-9]{1,9})");
@@ -98,12 +98,12 @@ public final class SyntaxHints {
             return Optional.of("found the quote " + shown + name + ": write straight quotes, as in \"web\"");
         }
         if (character == 0xa0 || character == 0x202f) {
-            return Optional.of("found a non-breaking space" + name + ": replace it by a blank");
+            return Optional.of("found a non-breaking space" + name + ": replace it with a space");
         }
         if (Character.isSpaceChar(character)) {
             return Optional.of("found the character "
                     + String.valueOf(Character.getName(character)).toLowerCase(Locale.ROOT) + name
-                    + ": replace it by a blank");
+                    + ": replace it with a space");
         }
         if (Character.getType(character) == Character.FORMAT) {
             return Optional.of("found an invisible character" + name + ": delete it");

@@ -25,7 +25,7 @@ record Connection(ImportedListener listener, Cidr clients, String name) {
 
     int port() {
         if (!listener.ports().isOnePort()) {
-            throw new Unsupported("a rule asks for the port, but " + listener.ports()
+            throw new Unsupported("a rule matches on the port, but " + listener.ports()
                     + " is a range; give each port its own listener");
         }
         return listener.ports().first();
@@ -34,7 +34,7 @@ record Connection(ImportedListener listener, Cidr clients, String name) {
     IpAddress vip() {
         if (listener.address().isUnspecified()) {
             throw new Unsupported(
-                    "a rule asks for the address that the client called, but the listener takes all; give each address its own listener");
+                    "a rule matches on the destination address, but the listener has a wildcard address; give each address its own listener");
         }
         return listener.address();
     }

@@ -64,7 +64,7 @@ final class Draft {
                 Routing routing = routings.apply(listener);
                 if (routing.pools().isEmpty()) {
                     throw new Unsupported(
-                            "no client of it gets to a server by what could be carried over, so it is left out; see the other remarks, or remove it");
+                            "no imported rule sends this service's clients to a server, so it is left out; see the other remarks, or remove it");
                 }
                 requireFamily(listener, routing);
                 Alike alike = new Alike(
@@ -97,7 +97,8 @@ final class Draft {
                     listener.origin(),
                     Effect.clientsOf(family),
                     "Weir sends " + clients + " clients only to " + clients
-                            + " servers, so the others get none of them; name their " + clients + " addresses too");
+                            + " servers, so the other servers get none of these clients; name their " + clients
+                            + " addresses too");
         }
         List<Server> serving = routing.pools().stream()
                 .flatMap(pool -> pool.servers.stream())
@@ -109,7 +110,7 @@ final class Draft {
             remarks.differs(
                     listener.origin(),
                     Effect.IPV6_CLIENTS,
-                    "IPv6 clients are served only if the servers' names have IPv6 addresses; look that up before you switch");
+                    "IPv6 clients are served only if the servers' names have IPv6 addresses; check this before you switch");
         }
     }
 
@@ -156,7 +157,7 @@ final class Draft {
     String command(Directive origin, String name, List<String> words) {
         remarks.differs(
                 origin,
-                "it runs as the user weir, without root's rights and with a read-only file system; test it that way, and change it if it needs more");
+                "the program runs as the user weir, without root privileges and with a read-only file system; test it that way, and change it if it needs more");
         return Forms.string(commands.computeIfAbsent(words, _ -> Forms.unique(name, commandNames)));
     }
 
@@ -172,7 +173,8 @@ final class Draft {
         }
         if (Math.max(rise, fall) > HealthCheck.MAX_THRESHOLD) {
             remarks.differs(
-                    origin, "at most 10 checks in a row decide; lengthen :interval-ms to tolerate longer failures");
+                    origin,
+                    "health check thresholds are limited to 10; lengthen :interval-ms to tolerate longer failures");
         }
         settings.putIfAbsent("recovery-step-sec", "0");
         Map<String, String> timing = new LinkedHashMap<>();

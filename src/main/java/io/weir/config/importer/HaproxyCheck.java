@@ -56,7 +56,7 @@ final class HaproxyCheck {
     Map<String, String> of(Server server, Map<String, String> options, Map<String, Long> timeouts) {
         Directive line = server.origin;
         if (options.containsKey("track")) {
-            remarks.breaks(line, "a target cannot follow the health of another; give it that one's :health-check");
+            remarks.breaks(line, "a target cannot track the health of another; give it the same :health-check");
         }
         if (!options.containsKey("check")) {
             return Map.of();
@@ -75,7 +75,7 @@ final class HaproxyCheck {
                     && !options.getOrDefault("verify", "").equals("none")) {
                 remarks.differs(
                         line,
-                        "the check does not verify the certificate; set :verify-tls true if the host's own authorities have signed it");
+                        "the check does not verify the certificate; set :verify-tls true if a CA that this host trusts has signed it");
             }
         }
         Optional.ofNullable(options.get("port"))
@@ -84,7 +84,8 @@ final class HaproxyCheck {
         proxyHeader(server, options, keys);
         if (!options.getOrDefault("addr", server.host).equalsIgnoreCase(server.host)) {
             remarks.breaks(
-                    line, "Weir checks the server's own address; write a check of :type :command for another one");
+                    line,
+                    "Weir checks the server's own address; to check another address, write a check of :type :command");
         }
         long interval = HaproxyReader.millis(line, options.getOrDefault("inter", "2000"));
         keys.putAll(draft.timing(
@@ -203,7 +204,7 @@ final class HaproxyCheck {
         Set<String> seen = new HashSet<>();
         remarks.each(own, rule -> {
             if (Patterns.matches(rule.word(1), "send|connect") && !seen.add(rule.word(1))) {
-                throw new Unsupported("a check of Weir makes one request; write one of :type :command for several");
+                throw new Unsupported("Weir's checks make one request; for several, use :type :command");
             }
             switch (rule.word(1)) {
                 case "connect" -> connect(rule, keys);
@@ -211,7 +212,8 @@ final class HaproxyCheck {
                 case "expect" -> response(rule, keys, !seen.add("expect"));
                 case "disable-on-404" ->
                     remarks.differs(
-                            rule, "a server that answers 404 counts as failed, so it also loses its stored clients");
+                            rule,
+                            "a server that answers 404 counts as failed, so it also loses its persistent clients");
                 case "send-state" -> remarks.meaningless(rule);
                 default -> remarks.unknown(rule);
             }
@@ -246,7 +248,8 @@ final class HaproxyCheck {
                 case "comment", "alpn" -> i++;
                 case "default", "linger", "send-proxy" -> {}
                 default ->
-                    throw new Unsupported("a check of Weir has no '" + rule.word(i) + "'; write one of :type :command");
+                    throw new Unsupported(
+                            "Weir's checks do not support '" + rule.word(i) + "'; write a check of :type :command");
             }
         }
     }
@@ -259,7 +262,8 @@ final class HaproxyCheck {
                 case "hdr" -> headers.put(rule.word(++i), rule.word(++i));
                 case "ver", "comment" -> i++;
                 default ->
-                    throw new Unsupported("a check of Weir has no '" + rule.word(i) + "'; write one of :type :command");
+                    throw new Unsupported(
+                            "Weir's checks do not support '" + rule.word(i) + "'; write a check of :type :command");
             }
         }
     }
@@ -293,7 +297,7 @@ final class HaproxyCheck {
             }
         } else {
             throw new Unsupported(
-                    "a check of Weir expects statuses and one text in the body; write one of :type :command");
+                    "Weir's checks match only status codes and one text in the body; write a check of :type :command");
         }
     }
 
@@ -302,7 +306,7 @@ final class HaproxyCheck {
             Pattern pattern = Pattern.compile(regex);
             return code -> pattern.matcher(String.valueOf(code)).find();
         } catch (PatternSyntaxException invalid) {
-            throw rule.refusal("'" + regex + "' is no regular expression");
+            throw rule.refusal("'" + regex + "' is not a valid regular expression");
         }
     }
 
@@ -330,8 +334,8 @@ final class HaproxyCheck {
                 .findFirst()
                 .orElse(own.size());
         own.subList(second, own.size())
-                .forEach(rule -> remarks.breaks(
-                        rule, "a check of Weir makes one connection; write one of :type :command for several"));
+                .forEach(rule ->
+                        remarks.breaks(rule, "Weir's checks make one connection; for several, use :type :command"));
         remarks.each(own.subList(0, second), rule -> {
             switch (rule.word(1)) {
                 case "connect" -> connect(rule, keys);
@@ -345,7 +349,7 @@ final class HaproxyCheck {
                         case "binary" -> Forms.hex(expected.getLast());
                         default ->
                             throw new Unsupported(
-                                    "a check of Weir expects a text, bytes or a regular expression; write one of :type :command");
+                                    "Weir's checks match only text, bytes or a regular expression; write a check of :type :command");
                     };
                     if (steps.isEmpty() || steps.getLast().containsKey("expect")) {
                         steps.add(new LinkedHashMap<>());

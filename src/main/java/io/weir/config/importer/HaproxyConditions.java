@@ -60,7 +60,7 @@ final class HaproxyConditions {
             } else if (!word.isEmpty()) {
                 int length = word.equals("{") ? rule.from(i).indexOf("}") : 0;
                 if (length < 0 || length == 1) {
-                    throw rule.refusal("a '{' has no test and '}' after it; both braces stand between blanks");
+                    throw rule.refusal("'{' must be followed by a condition and '}'; put spaces around both braces");
                 }
                 Condition term = length == 0 ? named(rule, word) : test(rule, rule.words.subList(i + 1, i + length));
                 alternatives.getLast().add(isNegated ? term.negate() : term);
@@ -97,8 +97,8 @@ final class HaproxyConditions {
                 what.matches("(src_|sc[0-9]?_|table_).*(rate|cur|cnt|gpc).*|[fb]e_(conn|sess_rate).*")
                         ? "Weir does not count " + what + " (line " + origin.line.number()
                                 + "); :rate-limits in the settings limits each client's new connections"
-                        : "Weir decides by the client's address, the listener and the server name of TLS, not by "
-                                + what + " (line " + origin.line.number() + "); leave this service where it is");
+                        : "Weir routes by the client's address, the listener and the TLS server name, not by " + what
+                                + " (line " + origin.line.number() + "); leave this service where it is");
     }
 
     /** Converts one ACL test. {@code words} holds its fetch method, its flags and its patterns, in that order. */
@@ -188,7 +188,7 @@ final class HaproxyConditions {
             }
             return clients;
         } catch (Unsupported missing) {
-            draft.remarks.breaks(origin, missing.getMessage() + "; 0.0.0.0 stands in its place");
+            draft.remarks.breaks(origin, missing.getMessage() + "; 0.0.0.0 is used as a placeholder");
             return List.of("0.0.0.0");
         }
     }
@@ -205,7 +205,9 @@ final class HaproxyConditions {
             // Not every line is a plain prefix, so the proxy cannot refer to this file. Its entries are copied instead.
         }
         draft.remarks.differs(
-                origin, "unless the proxy names " + path + " as a :file, its entries are copied and do not follow it");
+                origin,
+                "unless the proxy names " + path
+                        + " as a :file, its entries are copied, and later edits of the file have no effect");
         return patterns;
     }
 }

@@ -47,11 +47,11 @@ final class HaproxyFile {
                 case "resolvers" ->
                     remarks.differs(
                             section,
-                            "Weir asks the servers of /etc/resolv.conf every 30 s; name these there if they differ");
+                            "Weir queries the name servers in /etc/resolv.conf every 30 s; add these resolvers there if they differ");
                 case "peers" ->
                     remarks.differs(
                             section,
-                            "nodes share their clients in a cluster; make one with 'weir setup --from FILE --peer ADDRESS'");
+                            "Weir shares persistence entries in a cluster; create one with 'weir setup --from FILE --peer ADDRESS'");
                 case "mailers" ->
                     remarks.differs(
                             section, "Weir sends no mail; let :notify run a program, or use its alerts for Prometheus");
@@ -74,7 +74,7 @@ final class HaproxyFile {
         services.stream()
                 .filter(section -> !read.containsKey(section))
                 .forEach(section ->
-                        remarks.differs(section, "it is left out, because nothing that was carried over leads to it"));
+                        remarks.differs(section, "it is left out, because nothing that was imported refers to it"));
     }
 
     private void global(Directive directive) {
@@ -86,8 +86,7 @@ final class HaproxyFile {
                 remarks.meaningless(directive);
             }
         } else if (Patterns.matches(directive.keyword(), "max(conn|sess)rate")) {
-            remarks.breaks(
-                    directive, "Weir limits the rate of each client and of each server, not of all; set :rate-limits");
+            remarks.breaks(directive, "Weir limits the rate per client and per server, not globally; set :rate-limits");
         } else if (PROCESS_KEYWORDS.matcher(directive.keyword()).matches()) {
             remarks.meaningless(directive);
         } else {

@@ -100,7 +100,7 @@ final class HaproxyPool {
                     line, "this keeps all clients on one server; make the others :backup, and set :failback false");
         } else {
             throw new Unsupported(
-                    "Weir keeps a client with its server by its address alone; set :session-persistence if that will do");
+                    "Weir's persistence uses only the client's address; set :session-persistence if that is enough");
         }
     }
 
@@ -127,7 +127,7 @@ final class HaproxyPool {
             case "fastinter", "downinter" ->
                 remarks.differs(line, "Weir checks at one interval, whatever the server's state");
             case "slowstart" -> draft.slowStart(line, HaproxyReader.millis(line, value));
-            case "disabled" -> remarks.differs(line, "it has the weight 0; give it another one when it is to serve");
+            case "disabled" -> remarks.differs(line, "this server gets weight 0; raise the weight to send it traffic");
             case "observe" ->
                 remarks.differs(
                         line, "the circuit breaker takes its place, and counts refused and unanswered connections");
@@ -137,13 +137,14 @@ final class HaproxyPool {
                         "connections stay with a backup when the others return; set :failback false to keep all of them there");
             case "ssl" -> remarks.breaks(line, Remarks.NO_TLS);
             case "agent-check" ->
-                remarks.breaks(line, "Weir asks no agent; let the agent call 'weir drain' or 'weir target weight'");
+                remarks.breaks(
+                        line, "Weir has no agent checks; let the agent call 'weir drain' or 'weir target weight'");
             default -> {
                 if (!IGNORED.contains(option) && !IMPORTED.contains(option)) {
                     remarks.breaks(
                             line,
                             "its option '" + option
-                                    + "' is not carried over, and may route or protect; remove it if it is not needed");
+                                    + "' is not imported, and may affect routing or security; remove it if it is not needed");
                 }
             }
         }
@@ -239,7 +240,8 @@ final class HaproxyPool {
         servers.forEach((server, options) -> {
             if (!value.apply(options).equals(first)) {
                 remarks.breaks(
-                        server.origin, "all servers of a proxy have the :" + key + " of the first; make them alike");
+                        server.origin,
+                        "all servers of a proxy have the :" + key + " of the first server; use the same value for all");
             }
         });
         if (!first.isEmpty()) {
@@ -271,10 +273,10 @@ final class HaproxyPool {
             }
             case "rdp-cookie" ->
                 throw new Unsupported(
-                        "Weir does not read RDP's cookie; set :session-persistence {:timeout-sec 28800} to keep each client's address with its server");
+                        "Weir does not read the RDP cookie; set :session-persistence {:timeout-sec 28800} to keep each client's address with its server");
             case "hash" ->
                 throw new Unsupported(
-                        "Weir hashes only the client's address; set :session-persistence true if that will do");
+                        "Weir hashes only the client's address; set :session-persistence true if that is enough");
             default -> throw line.refusal("'" + algorithm + "' is no algorithm");
         }
     }
@@ -291,7 +293,7 @@ final class HaproxyPool {
         if (expiring.isEmpty()) {
             remarks.differs(
                     rule,
-                    "this backend names no expiry, so clients are stored for a week; change :timeout-sec if you like");
+                    "this backend sets no expiry, so clients are stored for a week; change :timeout-sec if you like");
         }
         Matcher mask = Pattern.compile("\\(([0-9.]+)").matcher(rule.word(2));
         if (mask.find()) {

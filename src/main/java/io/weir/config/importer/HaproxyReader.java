@@ -87,7 +87,7 @@ final class HaproxyReader {
         } else if (SECTIONS.contains(directive.keyword())) {
             sections.add(directive);
         } else if (sections.isEmpty()) {
-            throw directive.refusal("'" + directive.keyword() + "' stands before the first section");
+            throw directive.refusal("'" + directive.keyword() + "' comes before the first section");
         } else if (!unset.isEmpty() && !WITHOUT_EFFECT.contains(directive.keyword())) {
             remarks.breaks(
                     directive,
@@ -144,7 +144,7 @@ final class HaproxyReader {
             default -> {
                 remarks.breaks(
                         condition,
-                        "this condition cannot be decided here, and counts as true; keep only the lines that apply");
+                        "the importer cannot evaluate this condition, and assumes that it is true; keep only the lines that apply");
                 yield true;
             }
         };
@@ -154,7 +154,7 @@ final class HaproxyReader {
                     "the variable " + unset.getFirst()
                             + " is not set here; if HAProxy has it, set it and import again, else keep only the lines that apply");
         } else if (name.matches("version_.*|feature")) {
-            remarks.differs(condition, "it is decided as by the newest HAProxy with all features");
+            remarks.differs(condition, "this condition is evaluated as in the newest HAProxy with all features");
         }
         return holds != term.startsWith("!");
     }
@@ -248,7 +248,7 @@ final class HaproxyReader {
         String unit = Patterns.without(time, "^[0-9]{1,12}");
         int known = List.of("us", "", "ms", "s", "m", "h", "d").indexOf(unit);
         if (known < 0 || unit.equals(time)) {
-            throw origin.refusal("'" + time + "' is no time; the units are us, ms, s, m, h and d");
+            throw origin.refusal("'" + time + "' is not a valid time; the units are us, ms, s, m, h and d");
         }
         long number = Long.parseLong(time.substring(0, time.length() - unit.length()));
         return known == 0

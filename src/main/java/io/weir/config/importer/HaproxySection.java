@@ -107,7 +107,7 @@ final class HaproxySection {
             case "disabled" -> isDisabled = true;
             case "rate-limit" ->
                 throw new Unsupported(
-                        "Weir limits the rate of each client and of each server, not of a listener; set :rate-limits");
+                        "Weir limits the rate per client and per server, not per listener; set :rate-limits");
             case "email-alert" ->
                 remarks.differs(
                         line, "Weir sends no mail; let :notify run a program, or use its alerts for Prometheus");
@@ -196,14 +196,14 @@ final class HaproxySection {
                 case "accept-proxy" ->
                     remarks.breaks(
                             line,
-                            "Weir passes the PROXY header on unread; let the servers expect it, and set no :proxy-protocol");
+                            "Weir forwards the PROXY header without reading it; let the servers expect it, and set no :proxy-protocol");
                 default -> {
                     remarks.breaks(
                             line,
                             line.words.contains("ssl")
                                     ? Remarks.NO_TLS
                                     : "its option '" + option
-                                            + "' is unknown here, and may route or protect; remove it if it is not needed");
+                                            + "' is unknown to the importer, and may affect routing or security; remove it if it is not needed");
                     i = line.words.size();
                 }
             }
@@ -242,7 +242,7 @@ final class HaproxySection {
         if (isDisabled || listeners.isEmpty()) {
             remarks.differs(
                     section,
-                    "it is left out as a listener, because it is disabled or has no bind that was carried over");
+                    "it is left out as a listener, because it is disabled or has no bind that could be imported");
             return;
         }
         Map<Directive, HaproxySection> backends = new HashMap<>();
@@ -285,7 +285,7 @@ final class HaproxySection {
                     line,
                     "Weir limits the connections of each server, not of a listener; give the targets :max-connections if they need it");
         } else if (isHttp) {
-            remarks.differs(line, Effect.OWN_PAGE, "Weir spreads connections, not requests, and sends no error pages");
+            remarks.differs(line, Effect.OWN_PAGE, "Weir balances connections, not requests, and sends no error pages");
         }
     }
 }

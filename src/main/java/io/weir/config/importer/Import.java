@@ -94,13 +94,13 @@ public final class Import {
                             () -> new UnreadableException(
                                     List.of(
                                             file
-                                                    + ":1: this looks like no file of keepalived, HAProxy or nginx; if it is one, say which with --from")));
+                                                    + ":1: this does not look like a keepalived, HAProxy or nginx file; if it is one, specify the format with --from")));
             Optional<VrrpFile> keepalived = read(dialect, file, lines, host, draft);
             if (draft.remarks.refusals().isEmpty()) {
                 if (draft.services.isEmpty() && !draft.remarks.anyBreaks()) {
                     draft.remarks.breaks(
                             new Directive(new Line(file, 1), List.of("the whole file")),
-                            "it has no service of TCP or UDP, so Weir would serve nothing; name the file that has them");
+                            "the file has no TCP or UDP service, so Weir would serve nothing; import the file that defines the services");
                 }
                 ImportedText text = new ImportedText(draft, file);
                 text.leaveOutRefused(host.check());

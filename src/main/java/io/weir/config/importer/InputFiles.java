@@ -53,7 +53,7 @@ final class InputFiles {
         bytesLeft -= bytes.length;
         if (bytesLeft < 0 || --filesLeft < 0) {
             throw new InvalidInput(
-                    new Line(file, 1), "with all that it includes, the input has more than 32 MiB or 20,000 files");
+                    new Line(file, 1), "with its included files, the input has more than 32 MiB or 20,000 files");
         }
         String text = SavedText.decodeLeniently(bytes);
         for (char blank : ODD_BLANKS.toCharArray()) {
@@ -88,7 +88,7 @@ final class InputFiles {
                 line,
                 String.format(
                         Locale.ROOT,
-                        "with all that it includes, the input has more than %,d %s; split it, and import each part",
+                        "with its included files, the input has more than %,d %s; split it, and import each part",
                         limit,
                         unit));
     }
@@ -122,7 +122,7 @@ final class InputFiles {
         try {
             return file.resolveSibling(name);
         } catch (InvalidPathException invalid) {
-            throw naming.refusal("'" + name + "' is no name of a file");
+            throw naming.refusal("'" + name + "' is not a valid file name");
         }
     }
 

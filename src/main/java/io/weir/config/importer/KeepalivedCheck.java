@@ -65,7 +65,7 @@ final class KeepalivedCheck {
             return Double.parseDouble(word);
         }
         if (!word.isEmpty()) {
-            remarks.differs(line, "this is no number, so its default holds, as in keepalived; correct it");
+            remarks.differs(line, "this is not a number, so the default applies, as in keepalived; correct it");
         }
         return usual;
     }
@@ -102,8 +102,10 @@ final class KeepalivedCheck {
         }
         Optional.ofNullable(lines.get("connect_ip"))
                 .filter(ip -> !ip.wordOr(1, "").equals(real.word(1)))
-                .ifPresent(ip -> remarks.breaks(
-                        ip, "Weir checks the server's own address; write a check of :type :command for another one"));
+                .ifPresent(
+                        ip -> remarks.breaks(
+                                ip,
+                                "Weir checks the server's own address; to check another address, write a check of :type :command"));
         keys.putAll(timing(checker, lines));
         return keys;
     }
@@ -111,7 +113,7 @@ final class KeepalivedCheck {
     private void remarkExtraCheck(Directive line) {
         remarks.differs(
                 line,
-                "a target has one check with one request, so this one is left out; write one of :type :command to ask for more");
+                "a target has one check with one request, so this one is left out; write a check of :type :command to ask for more");
     }
 
     private boolean isSkipped(Directive checker) {
@@ -137,13 +139,13 @@ final class KeepalivedCheck {
         } else if (Patterns.matches(keyword, "bindto|bind_if|bind_port")) {
             remarks.differs(
                     line,
-                    "a check comes from the address that this host's route to the server has; let the server accept that one");
+                    "checks use the source address of this host's route to the server; allow that address on the server");
         } else if (keyword.equals("digest")) {
-            remarks.differs(line, "only the status is checked; name a text of the page as :expect");
+            remarks.differs(line, "only the status is checked; set :expect to a text from the page");
         } else if (Patterns.matches(keyword, "misc_dynamic|regex_.*")) {
             remarks.breaks(
                     line,
-                    "a check of Weir passes by the exit code 0, or by a text that is there; change the check, or let a program call 'weir target weight'");
+                    "Weir's checks pass only on exit code 0 or on matching text; change the check, or let a program call 'weir target weight'");
         } else {
             remarks.differs(
                     line, "keepalived does not know this in a checker, and ignores it too; correct or remove it");

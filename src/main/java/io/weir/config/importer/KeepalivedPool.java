@@ -120,7 +120,7 @@ final class KeepalivedPool {
                         "Weir runs programs when a server changes, not when a quorum does; let :notify or a vrrp_script do this");
             case "persistence_engine" ->
                 throw new Unsupported(
-                        "Weir keeps a client with its server by its address, not by what it sends; leave this service where it is");
+                        "Weir's persistence uses the client's address, not the payload; leave this service where it is");
             default -> other(line);
         }
     }
@@ -133,7 +133,7 @@ final class KeepalivedPool {
                     .ifPresentOrElse(
                             meant -> remarks.differs(
                                     line,
-                                    "keepalived does not know this word, and ignores it too; '" + meant
+                                    "keepalived does not know this keyword, and ignores it too; '" + meant
                                             + "' may be meant"),
                             () -> remarks.unknown(line));
         }
@@ -147,7 +147,8 @@ final class KeepalivedPool {
             case "DR" -> keys.put("mode", ":dsr");
             case "TUN" -> {
                 if (line.words.contains("gre")) {
-                    throw new Unsupported("Weir's tunnels are IPIP and GUE; let the servers unpack one of those");
+                    throw new Unsupported(
+                            "Weir supports only IPIP and GUE tunnels; configure one of those on the servers");
                 }
                 keys.put("mode", ":dsr");
                 keys.put("encapsulation", line.words.contains("gue") ? ":gue" : ":ipip");
@@ -158,7 +159,7 @@ final class KeepalivedPool {
             default ->
                 remarks.differs(
                         line,
-                        "keepalived knows NAT, DR and TUN in capitals, and uses NAT here, as Weir then does; for direct routing write :mode :dsr");
+                        "keepalived accepts NAT, DR and TUN only in capitals and falls back to NAT here, so Weir does too; for direct routing write :mode :dsr");
         }
         return keys;
     }
@@ -166,7 +167,7 @@ final class KeepalivedPool {
     private void requireSameMethod(Directive line) {
         if (!pool.options.entrySet().containsAll(method(line).entrySet())) {
             throw new Unsupported(
-                    "all servers of a proxy are reached in one way; give this one the method of its virtual_server");
+                    "all servers of a proxy use the same forwarding method; give this one the method of its virtual_server");
         }
     }
 
@@ -197,7 +198,7 @@ final class KeepalivedPool {
                     && listeners.stream().anyMatch(listener -> !listener.ports().equals(PortRange.of(written)))) {
                 remarks.differs(
                         line,
-                        "direct routing keeps the port that the client asked for, in IPVS as in Weir; this one is only checked");
+                        "direct routing keeps the port that the client asked for, in IPVS as in Weir; this port is used only for health checks");
             }
             server.port = 0;
         }
@@ -301,7 +302,8 @@ final class KeepalivedPool {
         int servers = Math.ceilDiv((int) check.number(line, 1), lightest);
         if (servers > 1 && last("sorry_server").isPresent()) {
             pool.options.put("min-targets", String.valueOf(Math.min(servers, Group.MAX_TARGETS)));
-            remarks.differs(line, "Weir counts servers, not weights, and those that are left serve beside the backup");
+            remarks.differs(
+                    line, "Weir counts servers, not weights, and the remaining servers serve together with the backup");
         } else {
             remarks.meaningless(line);
         }

@@ -115,7 +115,8 @@ public final class KeepalivedReader {
         int at = text.size() - 1;
         Map<Path, List<String>> files = new LinkedHashMap<>();
         Runnable readFiles = () -> {
-            InputFiles.matching(InputFiles.resolveSibling(include.line.file(), include.word(1), include), include).stream()
+            InputFiles.matching(InputFiles.resolveSibling(include.line.file(), include.word(1), include), include)
+                    .stream()
                     .filter(file -> macros.isPresent() || Files.isRegularFile(file))
                     .forEach(file -> files.put(file, draft.files.named(file)));
             if (files.isEmpty()) {
@@ -190,7 +191,8 @@ public final class KeepalivedReader {
             open.push(siblings().getLast());
         } else if (open.isEmpty()) {
             draft.remarks.differs(
-                    brace, "it closes nothing, and keepalived ignores it; check whether a block above ends too early");
+                    brace,
+                    "this brace closes nothing, and keepalived ignores it; check whether a block above ends too early");
         } else {
             spans.computeIfPresent(open.pop(), (_, span) -> new Span(span.first(), text.size() - 1));
         }

@@ -43,7 +43,7 @@ final class KeepalivedVirtualServers {
             } else if (directive.keyword().equals("SSL")) {
                 remarks.differs(
                         directive,
-                        "checks neither present nor verify a certificate; write one of :type :command if the servers ask for one");
+                        "checks neither present nor verify a certificate; write a check of :type :command if the servers ask for one");
             } else if (!isIpvsBlock(directive)) {
                 misplaced(directive);
             }
@@ -58,7 +58,7 @@ final class KeepalivedVirtualServers {
         } else if (Patterns.matches(directive.keyword(), "lvs_timeouts")) {
             remarks.differs(
                     directive,
-                    "Weir keeps idle connections while it has room; :connection-timeout-sec says how long at least");
+                    "Weir keeps idle connections while it has room; :connection-timeout-sec sets the minimum time");
         } else {
             directive.block.forEach(this::misplaced);
         }
@@ -72,7 +72,7 @@ final class KeepalivedVirtualServers {
         if (server.all("protocol").findAny().isEmpty()) {
             remarks.differs(
                     server,
-                    "it names no protocol, so it is UDP, as in keepalived; write 'protocol TCP' if that is meant");
+                    "no protocol is set, so the service is UDP, as in keepalived; write 'protocol TCP' if that is meant");
         }
         if (name.equals("SCTP")) {
             throw new Unsupported("Weir balances TCP and UDP; leave this service where it is");
@@ -114,7 +114,7 @@ final class KeepalivedVirtualServers {
     private static List<ImportedListener> listeners(Directive entry, int at, Protocol protocol) {
         if (entry.word(at).equals("fwmark")) {
             throw new Unsupported(
-                    "the firewall's rules say which packets have this mark; write their addresses and ports in its place");
+                    "Weir cannot match firewall marks; write the addresses and ports from the firewall's rules instead");
         }
         String port = entry.wordOr(at + 1, "0");
         PortRange ports = port.equals("0") ? new PortRange(1, PortRange.MAX_PORT) : PortRange.of(entry.port(port));

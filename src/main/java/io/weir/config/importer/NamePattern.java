@@ -16,10 +16,10 @@ import java.util.regex.Pattern;
 record NamePattern(String domain, boolean itself, boolean below) {
 
     static final String ONE_LABEL =
-            "a wildcard of Weir stands for one label: give names with more of them a route of their own";
+            "a wildcard in Weir matches one label: give names with more labels a route of their own";
 
     static final String TAKEN_AS_END =
-            "it is taken as the end of the name; give names that go on after it a route of their own";
+            "this is treated as the end of the name; give names that continue after it a route of their own";
 
     private static final Pattern PLAIN_REGEX = Pattern.compile(
             "(?<start>\\^)?(?<any>\\(?\\.[*+]\\)?)?(?<dot>\\\\\\.)?(?<domain>[\\w-]{1,63}(?:\\\\?\\.[\\w-]{1,63}){1,20})\\$?");
@@ -57,7 +57,7 @@ record NamePattern(String domain, boolean itself, boolean below) {
             // Fall through to the exception below, which covers both invalid names and wildcards.
         }
         throw new Unsupported("'" + name
-                + "' is no name that a client sends; write whole names, or the end of names in the program's way");
+                + "' is not a valid server name; write whole names, or suffixes in the original program's syntax");
     }
 
     /** Returns the SNI route names for this pattern: the domain, {@code *.domain}, or both. */

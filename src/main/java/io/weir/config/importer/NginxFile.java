@@ -59,7 +59,7 @@ final class NginxFile {
         if (http.all("server").anyMatch(server -> !isStatusPage(server))) {
             remarks.breaks(
                     http,
-                    "Weir does not read HTTP, so these sites are not carried over; keep nginx running for this block");
+                    "Weir does not read HTTP, so these sites are not imported; keep nginx running for this block");
         } else if (http.all("include")
                 .anyMatch(include -> !include.wordOr(1, "").endsWith("mime.types"))) {
             draft.mayHaveSites = true;
@@ -111,6 +111,6 @@ final class NginxFile {
         upstreams
                 .unused()
                 .forEach(upstream ->
-                        remarks.differs(upstream, "it is left out, because nothing that was carried over leads to it"));
+                        remarks.differs(upstream, "it is left out, because nothing that was imported refers to it"));
     }
 }

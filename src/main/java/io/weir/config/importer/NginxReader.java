@@ -157,7 +157,7 @@ final class NginxReader {
     /** Parses a time such as {@code 1h30m} to milliseconds. A number without a unit is in seconds. */
     static long millis(Directive origin, String time) {
         if (!time.matches("([0-9]{1,9}(ms|[smhdwMy]) ?){0,7}[0-9]{1,9}(ms|[smhdwMy])?")) {
-            throw origin.refusal("'" + time + "' is no time; the units are ms, s, m, h, d, w, M and y");
+            throw origin.refusal("'" + time + "' is not a valid time; the units are ms, s, m, h, d, w, M and y");
         }
         Map<String, Long> seconds =
                 Map.of("m", 60L, "h", 3600L, "d", 86_400L, "w", 604_800L, "M", 2_592_000L, "y", 31_536_000L);

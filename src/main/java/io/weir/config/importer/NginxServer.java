@@ -101,7 +101,7 @@ final class NginxServer {
             case "resolver" ->
                 remarks.differs(
                         directive,
-                        "Weir asks the servers of /etc/resolv.conf every 30 s; name these there if they differ");
+                        "Weir queries the name servers in /etc/resolv.conf every 30 s; add these resolvers there if they differ");
             case "proxy_responses", "proxy_requests" ->
                 remarks.differs(
                         directive,
@@ -151,11 +151,11 @@ final class NginxServer {
             } else if (option.equals("proxy_protocol")) {
                 remarks.breaks(
                         listen,
-                        "Weir passes the PROXY header on unread; let the servers expect it, and set no :proxy-protocol");
+                        "Weir forwards the PROXY header without reading it; let the servers expect it, and set no :proxy-protocol");
             } else if (!Patterns.matches(
                     option,
                     "udp|reuseport|bind|deferred|default_server|(backlog|rcvbuf|sndbuf|fastopen|ipv6only|so_keepalive)=.*")) {
-                throw listen.refusal("'" + option + "' is no option of listen; is a ';' missing?");
+                throw listen.refusal("'" + option + "' is not an option of listen; is a ';' missing?");
             }
         }
         int colon = place.lastIndexOf(':');
@@ -263,11 +263,11 @@ final class NginxServer {
             if (other != this && other.server.all("server_name").findAny().isEmpty()) {
                 remarks.breaks(
                         other.server,
-                        "no client gets to it, because another server has its port; give it a server_name, or remove it");
+                        "this server is unreachable, because another server has its port; give it a server_name, or remove it");
             } else if (other != this && !isOn("ssl_preread", false)) {
                 remarks.breaks(
                         other.server,
-                        "no client gets to it, because the default server of its port lacks 'ssl_preread on'; add that");
+                        "this server is unreachable, because the default server of its port lacks 'ssl_preread on'; add that");
             } else {
                 other.names().forEach(pattern -> byName.add(Map.entry(pattern, other)));
             }

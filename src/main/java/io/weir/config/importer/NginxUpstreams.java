@@ -131,7 +131,7 @@ final class NginxUpstreams {
             pool.options.put("session-persistence", "true");
         } else {
             throw new Unsupported(
-                    "Weir hashes only the client's address; set :session-persistence true if that will do");
+                    "Weir hashes only the client's address; set :session-persistence true if that is enough");
         }
     }
 
@@ -151,7 +151,7 @@ final class NginxUpstreams {
                 case "backup" -> server.isBackup = true;
                 case "resolve" -> server.isOptional = server.isNamed();
                 case "down" -> {}
-                default -> throw line.refusal("'" + parameter + "' is no parameter of a server; is a ';' missing?");
+                default -> throw line.refusal("'" + parameter + "' is not a server parameter; is a ';' missing?");
             }
         }
         if (line.words.contains("down")) {
@@ -200,7 +200,7 @@ final class NginxUpstreams {
         if (hasBackups && pool.servers.getFirst().check.isEmpty()) {
             remarks.differs(
                     pool.origin,
-                    "a backup serves once the others are known to have failed, so Weir checks them each second");
+                    "a backup serves only after the other servers have failed their checks, so Weir checks them every second");
             setCheck(pool, Map.of("type", use.isUdp() ? ":udp" : ":tcp"), draft.timing(pool.origin, 1000, 1000, 1, 1));
         }
     }

@@ -82,7 +82,7 @@ final class NginxVariables {
                     connection -> connection.listener().protocol().name();
                 default ->
                     throw new Unsupported(
-                            "Weir chooses among fixed servers by the client's address, the listener and the server name of TLS, and cannot use $"
+                            "Weir chooses among fixed servers by the client's address, the listener and the TLS server name, and cannot use $"
                                     + name + " in this way; list the routes");
             };
         }
@@ -111,7 +111,7 @@ final class NginxVariables {
     private Function<Connection, String> geo(Directive geo) {
         if (geo.words.size() > 2 && !geo.word(1).equals("$remote_addr")) {
             throw new Unsupported(
-                    "geo asks for " + geo.word(1) + ", and Weir knows only the client's address; list the routes");
+                    "geo uses " + geo.word(1) + ", and Weir knows only the client's address; list the routes");
         }
         Map<Cidr, String> values = new HashMap<>();
         remarks.each(geo.block, entry -> {
@@ -119,7 +119,7 @@ final class NginxVariables {
                 Stream.of(ImportedListener.ANY_V4, ImportedListener.ANY_V6)
                         .forEach(all -> values.putIfAbsent(new Cidr(all, 0), entry.word(1)));
             } else if (Patterns.matches(entry.keyword(), "ranges|delete|.*-.*")) {
-                throw new Unsupported("Weir takes prefixes of clients, not ranges; write them so");
+                throw new Unsupported("Weir matches clients by prefix, not by range; write the ranges as prefixes");
             } else {
                 Cidr prefix = MatchKeys.prefix(entry, entry.keyword());
                 values.put(prefix, entry.word(1));

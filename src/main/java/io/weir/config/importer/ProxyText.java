@@ -87,7 +87,8 @@ final class ProxyText {
         }
         routes("sni-routes", "sni-hostname", routing.byName(), keys);
         routes("source-routes", "source", routing.bySource(), keys);
-        keys.put("default-target", targets.of(routing.defaultPool(), INDENT + " ".repeat(":default-target [".length())));
+        keys.put(
+                "default-target", targets.of(routing.defaultPool(), INDENT + " ".repeat(":default-target [".length())));
         return keys.entrySet().stream()
                 .map(key -> ":" + key.getKey() + (key.getValue().startsWith("\n") ? "" : " ") + key.getValue())
                 .collect(Collectors.joining(INDENT, "{", "}"));
@@ -175,7 +176,7 @@ final class ProxyText {
                 || pools.stream().flatMap(pool -> pool.servers.stream()).noneMatch(server -> server.mayServe(family))) {
             return denied;
         }
-        String text = "Weir also takes this port on the host's " + (isV4 ? "IPv6" : "IPv4")
+        String text = "Weir also listens on this port on the host's " + (isV4 ? "IPv6" : "IPv4")
                 + " addresses, for servers that have one; name the :address, or add " + others + " to :deny";
         if (denied.isEmpty()) {
             remarks.differs(first.origin(), Effect.clientsOf(family), text);
@@ -207,7 +208,7 @@ final class ProxyText {
         if (!routing.byName().isEmpty() && isStored(leading)) {
             remarks.differs(
                     leading.origin,
-                    "with routes by server name a client's server is computed, not stored, so some clients move when servers change");
+                    "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
         // ":session-persistence true" on a proxy applies only to its default targets, so use the default pool's value.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
@@ -219,10 +220,10 @@ final class ProxyText {
     }
 
     private void conflict(Pool pool, String key, Pool leading) {
-        String text = "one proxy has one :" + key + ", and takes that of line " + leading.origin.line.number();
+        String text = "one proxy has one :" + key + ", and uses the value from line " + leading.origin.line.number();
         boolean isPersistence = key.equals("session-persistence");
         if (MUST_AGREE.contains(key)) {
-            remarks.breaks(pool.origin, text + "; make them alike, or give these servers a listener of their own");
+            remarks.breaks(pool.origin, text + "; use the same value, or give these servers a listener of their own");
         } else if (pool.servers.size() > 1 && (!isPersistence || isStored(pool) || isStored(leading))) {
             remarks.differs(pool.origin, text);
         }

@@ -35,7 +35,7 @@ final class Remarks {
     static final String NO_MATCH = "no file on this host matches; import on the host that has them, if there are any";
     static final String NO_HTTP = "Weir does not read HTTP; do this on the servers, or leave this service where it is";
     static final String USE_READY =
-            "let its monitors ask for /ready of Weir's :admin-api, which needs a :bind that they can reach";
+            "point its monitors at /ready of Weir's :admin-api, which needs a :bind that they can reach";
     static final String NO_TLS =
             "Weir neither terminates nor originates TLS; let the servers do that, or leave this service where it is";
 

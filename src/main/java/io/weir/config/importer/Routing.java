@@ -140,8 +140,8 @@ record Routing(
                             .toList();
                     if (pools.size() > 1) {
                         loss.accept(
-                                "the way of " + name
-                                        + " depends on the client too, but in Weir a name has one route for all; give it an address of its own");
+                                "the route for " + name
+                                        + " also depends on the client, but in Weir a name has one route for all clients; give it an address of its own");
                     }
                     byName.put(name, pools.contains(Optional.<Pool>empty()) ? Optional.empty() : pools.getFirst());
                     if (name.startsWith("*.")
@@ -170,7 +170,7 @@ record Routing(
                 return true;
             }
             loss.accept(
-                    "connections without a server name are treated in their own way, but Weir sends them where unknown names go; give them a port of their own");
+                    "connections without a server name have their own rule, but Weir routes them like unknown names; give them a port of their own");
             return false;
         }
     }

@@ -34,14 +34,17 @@ final class AdminApiKeys {
                 listener.key("bind", "address to listen on; one that is not loopback needs a key")
                         .optional(Kind.address(), AdminApi::bind),
                 listener.key("port", "TCP port").optional(Kind.port(), AdminApi::port),
-                keys.key("api-key", "what a caller must show, at least " + AdminApi.MIN_KEY_LENGTH + " characters")
+                keys.key(
+                                "api-key",
+                                "the API key that callers must send, at least " + AdminApi.MIN_KEY_LENGTH
+                                        + " characters")
                         .maybe(Kind.secret("an api-key", AdminApi.MIN_KEY_LENGTH), "none", AdminApi::apiKey),
-                keys.key("api-key-file", "a file that holds it instead")
+                keys.key("api-key-file", "a file that holds the API key instead")
                         .maybe(Kind.path(), "none", AdminApi::apiKeyFile),
-                keys.key("read-only-key-file", "a file that holds a key that may only read")
+                keys.key("read-only-key-file", "a file that holds a read-only API key")
                         .maybe(Kind.path(), "none", AdminApi::readOnlyKeyFile),
                 listener.key("tls", "").maybe(TLS, "no TLS", AdminApi::tls),
-                keys.key("allowed-origins", "`[\"https://example.com\" …]`: whose web pages may call, `\"*\"` for all")
+                keys.key("allowed-origins", "`[\"https://example.com\" …]`: origins allowed by CORS, `\"*\"` for all")
                         .maybe(origins(), "its own", AdminApi::allowedOrigins));
         if (keys.has("api-key") && keys.has("api-key-file")) {
             keys.refuse("api-key", "found :api-key-file too; write one of them");

@@ -64,23 +64,25 @@ final class CheckOptionKeys {
                 .maybe(STEPS, "none", options -> Optional.of(options.steps()).filter(all -> all.size() > 1));
         boolean hasSingle = keys.has("send") || keys.has("expect");
         if (hasSingle && keys.has("steps")) {
-            keys.refuse("steps", "found :send or :expect beside it; write them as one of the steps");
+            keys.refuse("steps", "found :send or :expect too; write them as one of the steps");
         }
         CheckOptions options = new CheckOptions(
                 hasSingle ? List.of(over(single, base)) : steps.orElse(base.steps()),
                 keys.key("method", "of the HTTP request")
                         .maybe(METHOD, "`\"GET\"`", CheckOptions::method)
                         .or(base::method),
-                keys.key("headers", "of the HTTP request, as a map")
+                keys.key("headers", "headers of the HTTP request, as a map")
                         .maybe(HEADERS, "none", all -> CommonKinds.some(all.headers()))
                         .orElse(base.headers()),
-                keys.key("query", "a name for which a DNS server must have an answer without error")
+                keys.key("query", "a name that the DNS server must resolve without error")
                         .maybe(QUERY, "any answer passes", CheckOptions::query)
                         .or(base::query),
-                keys.key("user", "as whom the check logs in to MySQL or PostgreSQL, without a password")
+                keys.key(
+                                "user",
+                                "the user name with which the check logs in to MySQL or PostgreSQL, without a password")
                         .maybe(USER, "no login is needed", CheckOptions::user)
                         .or(base::user),
-                keys.key("role", "what a database must be: `:primary` or `:replica`")
+                keys.key("role", "the role that a database must have: `:primary` or `:replica`")
                         .maybe(Kind.oneOf(Role.class), "either", CheckOptions::role)
                         .or(base::role),
                 keys.key("command", "the name of a program under `:commands`, for `:type :command`")
@@ -111,7 +113,7 @@ final class CheckOptionKeys {
         if ((type == Type.MYSQL || type == Type.POSTGRES)
                 && options.role().isPresent()
                 && options.user().isEmpty()) {
-            keys.refuse("role", "only a user who is logged in can ask for it: write a :user that needs no password");
+            keys.refuse("role", "checking the role needs a login: write a :user that needs no password");
         }
     }
 
@@ -133,7 +135,7 @@ final class CheckOptionKeys {
                 keys.key("send", "a string, or `{:hex \"…\"}`").maybe(SEND, "nothing", Step::send),
                 keys.key(
                                 "expect",
-                                "what the answer or the HTTP body must contain: a string, `{:hex \"…\"}` or `{:regex \"…\"}`")
+                                "what the response or the HTTP body must contain: a string, `{:hex \"…\"}` or `{:regex \"…\"}`")
                         .maybe(EXPECT, "nothing", Step::expect));
     }
 
@@ -163,7 +165,7 @@ final class CheckOptionKeys {
                         return new Payload(form, text);
                     } catch (PatternSyntaxException invalid) {
                         throw new IllegalArgumentException(
-                                "it is no regular expression: " + invalid.getDescription(), invalid);
+                                "invalid regular expression: " + invalid.getDescription(), invalid);
                     }
                 },
                 Payload::text,

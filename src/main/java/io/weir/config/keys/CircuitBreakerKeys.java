@@ -29,9 +29,9 @@ public final class CircuitBreakerKeys {
                         .optional(errors, CircuitBreaker::errorThreshold),
                 keys.key("error-rate-threshold", "share of errors before it opens")
                         .optional(errorRate(), CircuitBreaker::errorRateThreshold),
-                keys.key("half-open-requests", "new connections let through while half-open")
+                keys.key("half-open-requests", "new connections allowed while half-open")
                         .optional(requests, CircuitBreaker::halfOpenRequests),
-                keys.key("reset-timeout-ms", "from open to half-open")
+                keys.key("reset-timeout-ms", "time from open to half-open")
                         .optional(Kind.millis(100, 3_600_000), CircuitBreaker::resetTimeout),
                 keys.key("min-requests", "connections in the window before the rate counts")
                         .optional(requests, CircuitBreaker::minRequests),

@@ -32,7 +32,7 @@ public final class ClusterKeys {
                 .optional(nodeId(), Cluster::nodeId);
         Optional<IpAddress> bind = atStart.key(
                         "bind-address",
-                        "address for connections to and from peers; `0.0.0.0` takes no IPv6. `:auto`: the seed that is this host's, else its address towards the first seed")
+                        "address for connections to and from peers; `0.0.0.0` is IPv4 only. `:auto`: this host's own seed address, else its source address for the first seed")
                 .optional(
                         Kind.orAuto(Kind.address()),
                         cluster -> Optional.of(cluster.bindAddress()).filter(_ -> !cluster.findsBindAddress()));
@@ -49,7 +49,7 @@ public final class ClusterKeys {
                                         Cluster::advertiseAddress),
                         keys.key(
                                         "seeds",
-                                        "`[\"host:port\" …]`: peers to ask first, and again as long as they are missing")
+                                        "`[\"host:port\" …]`: peers to contact at startup, and to retry while they are missing")
                                 .optional(
                                         Kind.vectorOf(Kind.parsed(ClusterKeys::seed, seed), "write a vector; " + seed),
                                         Cluster::seeds),
@@ -92,7 +92,7 @@ public final class ClusterKeys {
         return new Gossip(
                 keys.key("gossip-interval-ms", "time between two rounds of gossip")
                         .optional(Kind.millis(50, 10_000), Gossip::interval),
-                keys.key("gossip-fanout", "members told in each round")
+                keys.key("gossip-fanout", "members that receive gossip in each round")
                         .optional(Kind.whole("peers are", 1, 10), Gossip::fanout),
                 keys.key("push-pull-interval-ms", "time between two full exchanges with a member")
                         .optional(Kind.millis(1000, 60_000), Gossip::pushPull));
@@ -102,7 +102,7 @@ public final class ClusterKeys {
         Detection read = new Detection(
                 keys.key("ping-interval-ms", "time between two pings; members are pinged in turn")
                         .optional(Kind.millis(100, 30_000), Detection::pingInterval),
-                keys.key("ping-timeout-ms", "of such a ping, not above the interval")
+                keys.key("ping-timeout-ms", "timeout of a ping, at most the interval")
                         .optional(Kind.millis(50, 10_000), Detection::pingTimeout),
                 keys.key("ping-req-count", "members asked to ping one that did not answer")
                         .optional(Kind.whole("peers are", 1, 10), Detection::indirectPings),

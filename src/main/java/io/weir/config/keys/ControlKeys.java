@@ -18,7 +18,7 @@ public final class ControlKeys {
             "write a map such as {:algorithm :weighted-random}",
             LoadBalancing.DEFAULT,
             keys -> Optional.of(new LoadBalancing(
-                    keys.key("algorithm", "of proxies without their own; `:maglev` is the same as `:weighted-random`")
+                    keys.key("algorithm", "default algorithm of proxies; `:maglev` is the same as `:weighted-random`")
                             .optional(Kind.oneOf(Algorithm.class), LoadBalancing::algorithm),
                     keys.key("weighted", "whether `:least-connections` divides the connections by the weights")
                             .optional(Kind.flag(), LoadBalancing::weighted),
@@ -28,7 +28,7 @@ public final class ControlKeys {
     public static final Structure<Rate> RATE = Structure.<Rate>of(
                     "write a map such as {:requests-per-sec 100 :burst 200}", keys -> {
                         Kind<Integer> rates = Kind.whole("rates are", 1, Rate.MAX);
-                        var perSecond = keys.key("requests-per-sec", "new connections a second, on average")
+                        var perSecond = keys.key("requests-per-sec", "new connections per second, on average")
                                 .required(rates, "rates are 1-" + Rate.MAX, Rate::perSecond);
                         var burst = keys.key("burst", "new connections at once")
                                 .required(rates, "bursts are 1-" + Rate.MAX, Rate::burst);
@@ -67,8 +67,9 @@ public final class ControlKeys {
                     keys.key("enabled", "let BIRD announce the VIPs").optional(Kind.flag(), Bgp::enabled),
                     keys.key("route-table", "the kernel's routing table from which BIRD learns them")
                             .optional(Kind.whole("tables are", 1, Bgp.LAST_TABLE), Bgp::routeTable),
-                    keys.key("control-socket", "where BIRD tells of its sessions")
-                            .optional(Kind.wholePath("write the whole path of BIRD's socket"), Bgp::controlSocket))));
+                    keys.key("control-socket", "BIRD's control socket, for the state of its sessions")
+                            .optional(
+                                    Kind.wholePath("write the absolute path of BIRD's socket"), Bgp::controlSocket))));
 
     static final Structure<AccessLog> ACCESS_LOG = Structure.of(
             "write a map such as {:enabled true}",
@@ -78,7 +79,7 @@ public final class ControlKeys {
                             .optional(Kind.flag(), AccessLog::enabled),
                     keys.key("format", "of a line").optional(Kind.oneOf(AccessLog.Format.class), AccessLog::format),
                     keys.key("path", "of the file").optional(Kind.path(), AccessLog::path),
-                    keys.key("max-file-size-mb", "size in MiB after which a new file is begun")
+                    keys.key("max-file-size-mb", "size in MiB at which the file is rotated")
                             .optional(Kind.whole("megabytes are", 1, 1_048_576), AccessLog::maxFileSizeMb),
                     keys.key("max-files", "files kept")
                             .optional(Kind.whole("files are", 1, 10_000), AccessLog::maxFiles),

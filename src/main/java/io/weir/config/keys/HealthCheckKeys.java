@@ -39,7 +39,7 @@ public final class HealthCheckKeys {
                                 HealthCheck::interval),
                 keys.key(
                                 "timeout-ms",
-                                "of one check; it may exceed the interval, and the checks of a target never overlap")
+                                "timeout of one check; it may exceed the interval, and the checks of a target never overlap")
                         .optional(
                                 Kind.millis(HealthCheck.MIN_TIMEOUT_MS, HealthCheck.MAX_TIMEOUT_MS),
                                 HealthCheck::timeout),

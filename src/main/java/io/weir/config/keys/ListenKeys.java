@@ -71,7 +71,7 @@ public final class ListenKeys {
         Optional<List<String>> interfaces = keys.key("interfaces", "interfaces to attach to")
                 .maybe(
                         AT_LEAST_ONE,
-                        "those in whose network the address lies, else all that have an address",
+                        "the interfaces whose network contains the address, else all that have an address",
                         listen -> CommonKinds.some(listen.interfaces()));
         Optional<List<PortRange>> ports = ports(keys);
         Optional<List<IpAddress>> addresses = addresses(keys);
@@ -142,13 +142,13 @@ public final class ListenKeys {
 
     private static Optional<IpAddress> refuseNoHost(Value value, IpAddress address) {
         if (address.isUnspecified()) {
-            return value.refuse(address + " is every address; write :address :local for those of this host");
+            return value.refuse(address + " is the wildcard address; write :address :local for those of this host");
         }
         if (address.isMulticast()) {
             return value.refuse(address + " is a multicast address; a VIP is the address of one host");
         }
         return Kind.isOfOneHost(address)
                 ? Optional.of(address)
-                : value.refuse(address + " is the address of no host; a VIP is the address of one host");
+                : value.refuse(address + " is not a host address; a VIP is the address of one host");
     }
 }

@@ -20,7 +20,7 @@ public final class PoolKeys {
             keys -> Optional.of(new StoredPersistence(
                     keys.key("timeout-sec", "how long a client keeps its server after its last connection")
                             .optional(CommonKinds.TIMEOUT, StoredPersistence::timeout),
-                    keys.key("prefix-v4", "IPv4 clients with so many equal bits count as one")
+                    keys.key("prefix-v4", "IPv4 clients in one prefix of this length count as one client")
                             .optional(Kind.whole("prefixes are", 0, 32), StoredPersistence::prefixV4),
                     keys.key("prefix-v6", "the same for IPv6")
                             .optional(Kind.whole("prefixes are", 0, 128), StoredPersistence::prefixV6),
@@ -66,12 +66,12 @@ public final class PoolKeys {
                 "udp-timeout-sec", "as in the settings", CommonKinds.TIMEOUT, "the settings'", ProxyOption.UDP_TIMEOUT);
         keys.optional(
                 "min-targets",
-                "a group's backups serve while fewer of its other targets can",
+                "a group's backups serve while fewer than this many other targets are available",
                 Kind.whole("targets are", 1, Group.MAX_TARGETS),
                 ProxyOption.MIN_TARGETS);
         keys.optional(
                 "use-backups",
-                "the `:first` backup that can, or `:all`",
+                "use the `:first` available backup, or `:all`",
                 Kind.oneOf(UseBackups.class),
                 ProxyOption.USE_BACKUPS);
         keys.optional(
@@ -81,7 +81,7 @@ public final class PoolKeys {
                 ProxyOption.FAILBACK);
         keys.optional(
                 "retries",
-                "to how many other targets a refused or unanswered SYN may go",
+                "how many other targets to try after a refused or unanswered SYN",
                 Kind.whole("retries are", 0, ProxyOption.MAX_RETRIES),
                 ProxyOption.RETRIES);
         keys.optional(

@@ -61,14 +61,14 @@ public final class PrefixFiles {
         } catch (IOException unreadable) {
             String why = unreadable instanceof NoSuchFileException
                     ? "it does not exist"
-                    : unreadable instanceof AccessDeniedException ? "this user may not" : unreadable.getMessage();
+                    : unreadable instanceof AccessDeniedException ? "permission denied" : unreadable.getMessage();
             throw new IllegalArgumentException("cannot read " + file + ": " + why, unreadable);
         } catch (SavedText.NoTextException invalid) {
             throw new IllegalArgumentException(file + ": line " + invalid.line() + " " + invalid.getMessage(), invalid);
         } catch (IllegalArgumentException invalid) {
             throw new IllegalArgumentException(file + ": " + invalid.getMessage(), invalid);
         }
-        throw new IllegalArgumentException(file + " is no regular file of at most " + (MAX_BYTES >> 20) + " MiB");
+        throw new IllegalArgumentException(file + " is not a regular file of at most " + (MAX_BYTES >> 20) + " MiB");
     }
 
     /**

@@ -27,7 +27,7 @@ final class PrefixesKind {
     private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {
         Optional<Path> file = keys.key("file", "")
                 .required(
-                        Kind.wholePath("write the whole path of the file"),
+                        Kind.wholePath("write the absolute path of the file"),
                         ALLOWED,
                         list -> list.file().orElseThrow());
         Optional<String> checksum = keys.key("checksum", "")

@@ -107,13 +107,13 @@ public final class ProxyKeys {
                 .orElse(List.of());
         options.maybe(
                 "hello-timeout-ms",
-                "how long a client of a proxy with SNI routes may say nothing",
+                "how long a proxy with SNI routes waits for the client's TLS hello",
                 HELLO_TIMEOUT,
                 "3000; with `:when-no-name :reject` 30000",
                 ProxyOption.HELLO_TIMEOUT);
         options.optional(
                 "when-no-name",
-                "a connection whose hello could not be read (silent, incomplete, no TLS) goes on as without SNI routes with `:default`, and is reset with `:reject`",
+                "a connection whose hello could not be read (silent, incomplete, no TLS) continues as without SNI routes with `:default`, and is reset with `:reject`",
                 Kind.oneOf(WhenNoName.class),
                 ProxyOption.WHEN_NO_NAME);
         Persistence persistence = keys.key(
@@ -133,7 +133,7 @@ public final class ProxyKeys {
         keys.close();
         boolean tcp = listen.map(all -> all.protocols().contains(Protocol.TCP)).orElse(true);
         if (!tcp && !byName.isEmpty()) {
-            keys.refuse("sni-routes", "this proxy takes no TCP; TLS names come with TCP only");
+            keys.refuse("sni-routes", "this proxy does not listen on TCP, which SNI routes need");
         }
         return name.flatMap(called -> listen.flatMap(taken -> defaultGroup.map(to -> new Proxy(
                         called, taken, to, bySource, byName, persistence.isComputed(), breaker, whenNoTarget))))
@@ -177,7 +177,8 @@ public final class ProxyKeys {
                 ProxyOption.ANNOUNCE);
         if (header.isPresent()
                 && listen.filter(all -> !all.protocols().contains(Protocol.TCP)).isPresent()) {
-            keys.refuse("proxy-protocol", "this proxy takes no TCP, and datagrams get no header: leave it out");
+            keys.refuse(
+                    "proxy-protocol", "this proxy does not listen on TCP, and datagrams get no header: leave it out");
         }
         listen.filter(all -> all.family().isPresent())
                 .flatMap(Listen::address)

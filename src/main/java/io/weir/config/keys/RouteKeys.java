@@ -69,7 +69,7 @@ public final class RouteKeys {
     }
 
     private static <R> boolean persistence(Keys<R> keys, Function<R, Boolean> value) {
-        return keys.key("session-persistence", "as of a proxy, for the clients of this route")
+        return keys.key("session-persistence", "as for a proxy, but only for the clients of this route")
                 .optional(Kind.flag(), false, value);
     }
 

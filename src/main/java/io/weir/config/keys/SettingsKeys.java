@@ -20,7 +20,7 @@ import java.util.Optional;
 public final class SettingsKeys {
 
     private static final String PROGRAM_HINT =
-            "write the whole path of a program and its arguments, such as [\"/usr/local/bin/check\" \"-q\"]";
+            "write the absolute path of a program and its arguments, such as [\"/usr/local/bin/check\" \"-q\"]";
 
     private static final Kind<Map<String, List<String>>> COMMANDS = Kind.mapOf(
             Kind.vectorOf(Kind.text("[^\\x00]*", PROGRAM_HINT), PROGRAM_HINT)
@@ -54,20 +54,18 @@ public final class SettingsKeys {
                         .optional(Kind.oneOf(XdpMode.class), Settings::xdpMode),
                 keys.key(
                                 "reply-interfaces",
-                                "interfaces by which replies of targets come in, `:auto` or `[\"eth1\" …]`")
+                                "interfaces on which the targets' replies arrive, `:auto` or `[\"eth1\" …]`")
                         .optional(Kind.orAuto(ListenKeys.AT_LEAST_ONE), Settings::replyInterfaces),
                 atStart.key("route-localnet", "let packets to 127.0.0.0/8 come from outside: `:auto`, `true`, `false`")
                         .optional(Kind.orAuto(Kind.flag("write :auto, true or false")), Settings::routeLocalnet),
                 atStart.key("pin-path", "directory in bpffs for maps and links")
-                        .optional(
-                                Kind.wholePath("write the whole path of a directory in bpffs, from /"),
-                                Settings::pinPath),
+                        .optional(Kind.wholePath("write the absolute path of a directory in bpffs"), Settings::pinPath),
                 keys.key("on-stop", "`:keep` leaves the data path when the process is stopped, `:detach` removes it")
                         .optional(Kind.oneOf(OnStop.class), Settings::onStop),
                 guards(keys.part(Settings::guards)),
                 control(keys.part(Settings::control)));
         return Optional.of(settings.withSourceAddresses(keys.key(
-                                "source-addresses", "those of proxies that have none of their own; not for tunnels")
+                                "source-addresses", "default source addresses of proxies; not for tunnels")
                         .maybe(
                                 ProxyKeys.SOURCE_ADDRESSES,
                                 "`:auto`",
@@ -92,7 +90,9 @@ public final class SettingsKeys {
         Kind<String> text = Kind.secret("a hash-seed", HashSeed.SHORTEST);
         Kind<HashSeed> seed = Kind.of(value -> text.read(value).map(HashSeed::new), HashSeed::text, text::schema);
         return new Guards(
-                keys.key("protect-targets", "drop what clients send to the targets' addresses past the listeners")
+                keys.key(
+                                "protect-targets",
+                                "drop packets that clients send directly to the targets, bypassing the listeners")
                         .optional(Kind.flag(), Guards::protectTargets),
                 keys.key(
                                 "hash-seed",
@@ -107,7 +107,7 @@ public final class SettingsKeys {
                                 "idle time that an established TCP connection is granted when the flow table fills; while there is room it is remembered for 2 h 4 min")
                         .optional(CommonKinds.TIMEOUT, Timeouts::established),
                 keys.key("udp-timeout-sec", "the same for UDP, and 2 min").optional(CommonKinds.TIMEOUT, Timeouts::udp),
-                keys.key("syn-timeout-sec", "for a TCP handshake to complete")
+                keys.key("syn-timeout-sec", "time for a TCP handshake to complete")
                         .optional(CommonKinds.TIMEOUT, Timeouts::syn),
                 keys.key("closing-timeout-sec", "after FIN in both directions, or RST of the backend")
                         .optional(CommonKinds.TIMEOUT, Timeouts::closing));
@@ -132,7 +132,7 @@ public final class SettingsKeys {
                                 "vrrp-notify-fifo",
                                 "keepalived's `vrrp_notify_fifo`, by which Weir learns which VIPs this node has")
                         .maybe(
-                                Kind.wholePath("write the whole path that keepalived's vrrp_notify_fifo has"),
+                                Kind.wholePath("write the absolute path of keepalived's vrrp_notify_fifo"),
                                 "none",
                                 ControlPlane::vrrpNotifyFifo));
     }
@@ -153,9 +153,9 @@ public final class SettingsKeys {
 
     private static Drains drains(Keys<Drains> keys) {
         return new Drains(
-                keys.key("default-drain-timeout-ms", "a drain ends after this time; connections that are left go on")
+                keys.key("default-drain-timeout-ms", "a drain ends after this time; remaining connections continue")
                         .optional(Kind.millis(1000, Drains.MAX_TIMEOUT_MS), Drains::timeout),
-                keys.key("drain-check-interval-ms", "how often the connections left are counted")
+                keys.key("drain-check-interval-ms", "how often the remaining connections are counted")
                         .optional(Kind.millis(100, 60_000), Drains::checkInterval));
     }
 }

@@ -152,9 +152,7 @@ public final class TargetKeys {
                                 "`false`",
                                 options -> Optional.of(true).filter(_ -> options.backup()))
                         .orElse(false),
-                keys.key(
-                                "max-connections",
-                                "with so many open connections of this node, over all proxies, it gets no new one")
+                keys.key("max-connections", "the target's connection limit on this node, over all proxies")
                         .maybe(
                                 CONNECTIONS,
                                 "no limit",
@@ -226,6 +224,6 @@ public final class TargetKeys {
     public static Optional<Endpoint> refuseNoHost(Value value, Endpoint found) {
         return Kind.isOfOneHost(found.address())
                 ? Optional.of(found)
-                : value.refuse(found.address() + " is the address of no host; a target is one host");
+                : value.refuse(found.address() + " is not a host address; a target is one host");
     }
 }

@@ -38,7 +38,7 @@ public final class IneffectiveSettings {
             List.of("metrics", "admin-api", "access-log", "cluster", "circuit-breaker");
 
     private static final String NEVER =
-            " is never made: write :health-check-enabled true under :settings, or give the proxy a :health-check";
+            " never runs: write :health-check-enabled true under :settings, or give the proxy a :health-check";
 
     private static final int NEAR_MISS = 10;
 
@@ -119,10 +119,10 @@ public final class IneffectiveSettings {
             warn(path, "its backups never take over without health checks: give it a :health-check");
         }
         if (!hasTcp) {
-            unused(path, "in a proxy that takes no TCP", "retries", "on-unhealthy", "connection-timeout-sec");
+            unused(path, "in a proxy that does not listen on TCP", "retries", "on-unhealthy", "connection-timeout-sec");
         }
         if (!proxy.listen().protocols().contains(Protocol.UDP)) {
-            unused(path, "in a proxy that takes no UDP", "udp-timeout-sec");
+            unused(path, "in a proxy that does not listen on UDP", "udp-timeout-sec");
         }
         if (!proxy.isChecked(desired.settings())) {
             unused(path, "without a :health-check", "notify");

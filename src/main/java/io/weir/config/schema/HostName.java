@@ -30,7 +30,7 @@ public final class HostName {
             good &= LABEL.matcher(label).matches();
         }
         if (!good) {
-            throw new IllegalArgumentException("'" + text + "' is no host name");
+            throw new IllegalArgumentException("'" + text + "' is not a valid host name");
         }
         return name;
     }
@@ -43,7 +43,7 @@ public final class HostName {
     public static String requireHeader(String text) {
         Matcher parts = HEADER.matcher(text);
         if (!parts.matches() || !isPort(parts.group("port"))) {
-            throw new IllegalArgumentException("'" + text + "' is no Host header");
+            throw new IllegalArgumentException("'" + text + "' is not a valid Host header");
         }
         String address = parts.group("v6") != null ? parts.group("v6") : parts.group("host");
         if (parts.group("v6") != null || address.matches("[0-9.]+")) {

@@ -215,7 +215,7 @@ public interface Kind<T> extends Reader<T> {
         return address()
                 .checked((value, address) -> isOfOneHost(address)
                         ? Optional.of(address)
-                        : value.refuse(address + " is the address of no host; " + what));
+                        : value.refuse(address + " is not a host address; " + what));
     }
 
     static boolean isOfOneHost(IpAddress address) {
@@ -231,7 +231,7 @@ public interface Kind<T> extends Reader<T> {
             try {
                 return text.read(value).map(Path::of);
             } catch (InvalidPathException unnamable) {
-                return value.refuse("this locale has no name for the file: start weir with LC_ALL=C.UTF-8");
+                return value.refuse("the file name cannot be encoded in this locale: start weir with LC_ALL=C.UTF-8");
             }
         };
         return of(reader, Path::toString, text::schema);

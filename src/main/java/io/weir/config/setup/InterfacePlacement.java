@@ -110,8 +110,10 @@ record InterfacePlacement(
         return inNetworkOf(router, network)
                 .map(Held::address)
                 .filter(own -> !own.equals(router))
-                .orElseThrow(() -> new SetupException("the router " + router
-                        + " is no neighbour of this host: name its address in one of this host's networks with --bgp"));
+                .orElseThrow(
+                        () -> new SetupException(
+                                "the router " + router
+                                        + " is not directly connected to this host: name its address in one of this host's networks with --bgp"));
     }
 
     private static Stream<Endpoint> targets(SetupRequest request, Family family) {
@@ -131,8 +133,10 @@ record InterfacePlacement(
                 sources.put(
                         source,
                         inNetworkOf(source, network)
-                                .orElseThrow(() -> new SetupException("the source address " + source
-                                        + " is in no network of this host: name a free address beside the backends")));
+                                .orElseThrow(
+                                        () -> new SetupException(
+                                                "the source address " + source
+                                                        + " is not in any network of this host: name a free address in the backends' network")));
             }
         }
         return sources;
@@ -175,7 +179,7 @@ record InterfacePlacement(
     private static void requireAddress(String interfaceName, Network network) {
         if (network.addresses().stream().noneMatch(held -> held.interfaceName().equals(interfaceName))) {
             throw new SetupException(
-                    "the interface " + interfaceName + " has no address: bring it up before, or name"
+                    "the interface " + interfaceName + " has no address: bring it up first, or name"
                             + " another one with --interface",
                     Part.INTERFACE);
         }
@@ -187,7 +191,7 @@ record InterfacePlacement(
         } else if (request.peer().isPresent()) {
             throw new SetupException(
                     "the backend " + target.address()
-                            + " is this host, and would die with it: name those of a pair on other hosts",
+                            + " is this host, and would fail with it: a pair needs backends on other hosts",
                     Part.TARGETS,
                     Part.PEER);
         }
@@ -289,7 +293,7 @@ record InterfacePlacement(
         return inNetworkOf(gateway, network)
                 .orElseThrow(() -> new SetupException(
                         "the gateway " + gateway
-                                + " is in no network of this host: it is an address beside the backends",
+                                + " is not in any network of this host: it must be in the backends' network",
                         Part.GATEWAYS));
     }
 }

@@ -146,7 +146,7 @@ final class RequestConflicts {
         Family family = target.address().family();
         if (request.vips().stream().noneMatch(vip -> vip.family() == family)) {
             throw new SetupException(
-                    "no client would get to the backend " + target.scopedAddress() + ": name an " + name(family)
+                    "no client would reach the backend " + target.scopedAddress() + ": name an " + name(family)
                             + " address for clients with --vip, or leave the backend out",
                     Part.TARGETS,
                     Part.VIPS);

@@ -112,7 +112,7 @@ class NodeCommandsTest extends NodeCommandFixture {
             delimiter = '|',
             quoteCharacter = '"',
             value = {
-                "drain 10.0.0.9:http | 2 | '10.0.0.9:http' is no endpoint: write 10.0.0.1:80 or [2001:db8::1]:80; 'weir status' lists the targets",
+                "drain 10.0.0.9:http | 2 | '10.0.0.9:http' is not a valid endpoint: write 10.0.0.1:80 or [2001:db8::1]:80; 'weir status' lists the targets",
                 "drain 10.0.0.1:8080 --timeout 0 | 2 | --timeout is 1 to 3600 seconds, not 0",
                 "drain | 2 | Missing required parameter: 'TARGET': see 'weir drain --help'",
                 "drain 10.0.0.1:8081 | 1 | no proxy has the target 10.0.0.1:8081; the nearest known one is 10.0.0.1:8080",

@@ -85,7 +85,8 @@ class SetupCommandTest {
                 .isZero();
         assertThat(services.prompts).hasSize(4).last().asString().endsWith("[10.9.9.9]: ");
         assertThat(out.toString())
-                .contains("is in no network of this host", "--port 80 --udp --target 10.0.0.1 --gateway 10.0.0.254");
+                .contains(
+                        "is not in any network of this host", "--port 80 --udp --target 10.0.0.1 --gateway 10.0.0.254");
     }
 
     @ParameterizedTest
@@ -97,7 +98,7 @@ class SetupCommandTest {
         assertThat(answer(
                         "y", "--vip", "192.0.2.80", "--target", own, "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
                 .isEqualTo(ExitCode.USAGE);
-        assertThat(err.toString()).contains("would die with it");
+        assertThat(err.toString()).contains("would fail with it");
     }
 
     @Test

@@ -150,12 +150,12 @@ class ImportTest {
             H use_backend %[req.ssl_sni] => computed
             H server c /run/socket => local sockets
             H server c 10.0.0.3:1 agent-check => agent
-            H stick on req.payload(0,4) => by its address alone
+            H stick on req.payload(0,4) => uses only the client's address
             N limit_conn zone 1; => :rate-limits
             N proxy_ssl on; => TLS
             N include missing.conf; => does not exist
             N proxy_pass $ssl_preread_alpn_protocols; => $ssl_preread_alpn_protocols
-            K lvs_method DR => one way
+            K lvs_method DR => the same forwarding method
             K FILE_CHECK {¶} => unknown
             V quorum_down /bin/true => quorum
             H .if defined(OTHER)¶tcp-request connection reject¶.endif => the variable OTHER is not set here
@@ -174,13 +174,13 @@ class ImportTest {
 
     @ParameterizedTest
     @CsvSource(delimiterString = " => ", quoteCharacter = '`', textBlock = """
-            H bind :70000 => in:3: '70000' is no port
-            H timeout client 5x => in:3: '5x' is no time
+            H bind :70000 => in:3: '70000' is not a port
+            H timeout client 5x => in:3: '5x' is not a valid time
             H default_backend none => in:3: there is no backend 'none'
             H use_backend s if nobody => in:3: there is no ACL 'nobody'
             H log "a => in:3: a quote is not closed
             N proxy_timeout 1s => in:3: 'proxy_timeout' does not end with a ';'
-            N listen 81¶proxy_timeout 1s; => in:3: 'proxy_timeout' is no option of listen
+            N listen 81¶proxy_timeout 1s; => in:3: 'proxy_timeout' is not an option of listen
             - frontend f¶bind :1¶server a 10.0.0.1:1 => in:3: a frontend has no servers
             - upstream u { server ${UP}:1; } server { listen 1; proxy_pass u; } => envsubst
             N } => in:4: this '}' closes nothing
@@ -189,7 +189,7 @@ class ImportTest {
             K TCP_CHECK { => in:1: the file ends before the '}'
             V $A=${A}${A}¶$A => expand without end
             V ~SEQ(N, 1, 0, 2) alpha => expand without end
-            - {:proxies []} => looks like no file of
+            - {:proxies []} => does not look like a keepalived
             """)
     void invalid_input_is_refused_with_file_line_and_cause(String input, String problem) {
         assertThatThrownBy(() -> imported(input))
@@ -223,7 +223,7 @@ class ImportTest {
         H tcp-request content reject if { req.ssl_sni -m end .internal.example.com } => names with more labels
         - server { listen 1; proxy_pass b:1; } server { listen 1; server_name a.example.com; proxy_pass a:1; } => lacks 'ssl_preread on'
         - server { listen 1; proxy_pass b:1; } server { listen 1; proxy_pass a:1; } => another server has its port
-        - ssl_preread on; server { listen 1; proxy_pass b:1; } server { listen 1; server_name a.example.com; deny 10.0.0.1; proxy_pass a:1; } => depends on the client too
+        - ssl_preread on; server { listen 1; proxy_pass b:1; } server { listen 1; server_name a.example.com; deny 10.0.0.1; proxy_pass a:1; } => also depends on the client
         - ssl_preread on; server { listen 1; proxy_pass b:1; } server { listen 1; server_name a.example.com; proxy_protocol on; proxy_pass a:1; } => make them the same
         H tcp-request connection reject if { src -f bad }¶server c 2001:db8::3:81 => IPv6
         - defaults¶mode http¶stats enable¶frontend old¶bind :80¶redirect scheme https¶listen s¶bind :81¶server a 10.0.0.1 => does not read HTTP
@@ -239,21 +239,21 @@ class ImportTest {
 
     @ParameterizedTest
     @CsvSource(delimiterString = " => ", quoteCharacter = '`', textBlock = """
-            H use-server b if { req.ssl_sni -m reg ^a\\.example\\.com } => names that go on after it
+            H use-server b if { req.ssl_sni -m reg ^a\\.example\\.com } => names that continue after it
             H option httpchk¶timeout check 90s => waits 60000 ms
             H server c 127.0.0.1:81 => sees the client's address
             H server c 10.0.0.3:81 maxconn 1 => Idle connections count too
             H server c c.example.com:81 init-addr libc,10.0.0.3 => init-addr is not used
             - frontend p¶bind :9¶mode http¶monitor-uri /up¶listen s¶bind :80¶server a 10.0.0.1 => /ready
-            V alpha => it is UDP
+            V alpha => the service is UDP
             V // web => begin comments with #
-            - listen s¶bind :::80 v6only¶server a app.example.com:80 => also takes this port on the host's IPv4 addresses
-            - listen s¶bind 192.0.2.80:80¶server a 10.0.0.1¶server b [2001:db8::1]:80 => sends IPv4 clients only to IPv4 servers, so the others
+            - listen s¶bind :::80 v6only¶server a app.example.com:80 => also listens on this port on the host's IPv4 addresses
+            - listen s¶bind 192.0.2.80:80¶server a 10.0.0.1¶server b [2001:db8::1]:80 => sends IPv4 clients only to IPv4 servers, so the other servers
             - listen s¶bind 192.0.2.80:80¶server a 192.0.2.80:81 => a server on this host sees the client's address
             - listen s¶bind :::80¶server a app.example.com:80 => only if the servers' names have IPv6 addresses
             - frontend f¶bind :1¶default_backend b¶backend b¶mode http¶server a 10.0.0.1 => connections, not requests
             - frontend f¶bind :1¶default_backend b¶backend b¶use_backend b if { hdr(a) b }¶server a 10.0.0.1 => ignores this in a backend
-            K TCP_CHECK {¶bindto 10.0.0.9¶} => let the server accept
+            K TCP_CHECK {¶bindto 10.0.0.9¶} => allow that address on the server
             K MISC_CHECK {¶} => keepalived skips it
             K weigth 3 => 'weight' may be meant
             V lb_algo balance => wlc applies

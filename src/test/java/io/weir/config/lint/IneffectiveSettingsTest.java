@@ -26,7 +26,7 @@ final class IneffectiveSettingsTest {
         :listen {:port 80} :failback false                   | proxies[0].failback: does nothing without a target with :backup true
         :listen {:port 80} :local-clients true               | proxies[0].local-clients: with :mode :nat, clients of 127.0.0.1
         :listen {:port 80 :address "127.0.0.1" :interfaces ["lo"]} | proxies[0].listen: with :mode :nat, clients of 127.0.0.1
-        :listen {:port 80 :protocols [:udp]} :retries 1      | proxies[0].retries: does nothing in a proxy that takes no TCP
+        :listen {:port 80 :protocols [:udp]} :retries 1      | proxies[0].retries: does nothing in a proxy that does not listen on TCP
         :listen {:port 80 :protocols [:udp]} :health-check {} | takes only UDP, but its targets are checked by TCP on the same port
         """)
     void an_ineffective_proxy_key_causes_a_warning(String keys, String warning) {
@@ -62,7 +62,7 @@ final class IneffectiveSettingsTest {
     @Test
     void per_target_checks_cause_one_warning_per_group_if_health_checks_are_disabled() {
         String why =
-                "this check is never made: write :health-check-enabled true under :settings, or give the proxy a :health-check";
+                "this check never runs: write :health-check-enabled true under :settings, or give the proxy a :health-check";
 
         assertThat(ConfigFile.read(PROXY.formatted(":tcp", "false"), "web.edn").warnings())
                 .containsExactly(
@@ -99,7 +99,7 @@ final class IneffectiveSettingsTest {
                 "{:access-log {:format :clf}} | settings.access-log: does nothing without :enabled true",
                 "{:cluster {:seeds []}} | settings.cluster: does nothing without :enabled true",
                 "{:circuit-breaker {:min-requests 5}} | settings.circuit-breaker: does nothing without :enabled true",
-                "{:health-check-defaults {:type :http}} | settings.health-check-defaults: a check by these is never made: write :health-check-enabled true under :settings, or give the proxy a :health-check",
+                "{:health-check-defaults {:type :http}} | settings.health-check-defaults: a check by these never runs: write :health-check-enabled true under :settings, or give the proxy a :health-check",
             })
     void a_section_without_the_enabled_key_causes_a_warning(String settings, String warning) {
         assertThat(ConfigFile.read("{:proxies []\n :settings " + settings + "}", "web.edn")

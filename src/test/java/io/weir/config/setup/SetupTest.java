@@ -226,7 +226,7 @@ class SetupTest {
         assertThatThrownBy(() -> routed(Mode.DSR, "203.0.113.80", "2001:db8::1"))
                 .hasMessageEndingWith("name one by its IPv4 address with --bgp");
         assertThatThrownBy(() -> routed(Mode.DSR, "203.0.113.80", "10.9.9.9"))
-                .hasMessageStartingWith("the router 10.9.9.9 is no neighbour");
+                .hasMessageStartingWith("the router 10.9.9.9 is not directly connected");
     }
 
     @Test
@@ -376,7 +376,7 @@ class SetupTest {
                 .hasMessageContaining("10.0.0.1")
                 .hasMessageContaining("--gateway");
         assertThatThrownBy(() -> Setup.of(pair(List.of("192.0.2.10"), List.of("172.16.0.1")), new FirstHost()))
-                .hasMessageContaining("the gateway 172.16.0.1 is in no network of this host");
+                .hasMessageContaining("the gateway 172.16.0.1 is not in any network of this host");
         assertThatThrownBy(() ->
                         Setup.of(single(Protocol.TCP, List.of("80"), "2001:db8::80", "10.0.0.1:80"), new FirstHost()))
                 .hasMessageContaining("2001:db8::80")
