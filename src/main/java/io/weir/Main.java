@@ -23,7 +23,7 @@ public final class Main {
         int exitCode = new Cli(new LocalServices(), out, err).run(arguments);
         if (out.checkError() && !isPiped()) {
             err.println(
-                    "weir: cannot write the output, so it is incomplete: make room on its disk, or send it elsewhere");
+                    "weir: cannot write the output, so it is incomplete: free some disk space, or redirect it elsewhere");
             exitCode = exitCode == ExitCode.DONE ? ExitCode.FAILED : exitCode;
         }
         System.exit(exitCode);

@@ -16,7 +16,7 @@ class DemoLabTest {
     void the_demo_passes_its_checks_and_cleans_up() throws Exception {
         try (Program demo = demo()) {
             assertThat(demo.exitCode()).as(demo.output()).isZero();
-            assertThat(demo.output()).contains("All of it is true.");
+            assertThat(demo.output()).contains("All checks passed");
         }
         assertNothingIsLeft();
     }

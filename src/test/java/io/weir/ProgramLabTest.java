@@ -51,8 +51,7 @@ class ProgramLabTest {
                 List.of("setpriv", "--bounding-set", "-all", "--inh-caps", "-all"), "run", "-c", config("front", ""))) {
             assertThat(program.exitCode()).isEqualTo(4);
             assertThat(program.output())
-                    .startsWith(
-                            "weir: run: CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, which not even root has here: ")
+                    .startsWith("weir: run: CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, even for root: ")
                     .hasLineCount(1);
         }
     }

@@ -40,7 +40,7 @@ public record Errno(int number, String name, Category category, String advice) {
     public static final int EOPNOTSUPP = 95;
     public static final int ENOBUFS = 105;
 
-    private static final String MEMORY = "the kernel has no memory for it";
+    private static final String MEMORY = "the kernel is out of memory";
 
     private static final Map<Integer, Errno> KNOWN = Map.ofEntries(
             known(EPERM, "EPERM", Category.NOT_PERMITTED, ""), // PermissionAdvice supplies the advice
@@ -52,20 +52,24 @@ public record Errno(int number, String name, Category category, String advice) {
             known(ENOMEM, "ENOMEM", Category.NO_MEMORY, MEMORY),
             known(13, "EACCES", Category.NOT_PERMITTED, "the verifier or the permissions of a file refused it"),
             known(14, "EFAULT", Category.INVALID, ""),
-            known(EBUSY, "EBUSY", Category.BUSY, "something else holds it"),
+            known(EBUSY, "EBUSY", Category.BUSY, "the resource is in use"),
             known(EEXIST, "EEXIST", Category.EXISTS, ""),
             known(ENODEV, "ENODEV", Category.NOT_FOUND, "no such interface"),
             known(20, "ENOTDIR", Category.INVALID, ""),
-            known(EINVAL, "EINVAL", Category.INVALID, "the kernel does not know what was asked for, or refuses it"),
+            known(
+                    EINVAL,
+                    "EINVAL",
+                    Category.INVALID,
+                    "the kernel does not support the request, or rejects its arguments"),
             known(24, "EMFILE", Category.FULL, "raise the limit of open files"),
             known(ENOSPC, "ENOSPC", Category.FULL, ""),
             known(30, "EROFS", Category.NOT_PERMITTED, "the file system is read-only"),
             known(34, "ERANGE", Category.INVALID, ""),
-            known(38, "ENOSYS", Category.UNSUPPORTED, "the kernel lacks the call"),
-            known(ENOLINK, "ENOLINK", Category.NOT_FOUND, "the link holds no program any more"),
-            known(EOPNOTSUPP, "EOPNOTSUPP", Category.UNSUPPORTED, "the driver or the kernel lacks it"),
+            known(38, "ENOSYS", Category.UNSUPPORTED, "the kernel does not have this system call"),
+            known(ENOLINK, "ENOLINK", Category.NOT_FOUND, "the link no longer has a program"),
+            known(EOPNOTSUPP, "EOPNOTSUPP", Category.UNSUPPORTED, "not supported by the driver or the kernel"),
             known(ENOBUFS, "ENOBUFS", Category.FULL, ""),
-            known(524, "ENOTSUPP", Category.UNSUPPORTED, "the driver or the kernel lacks it"));
+            known(524, "ENOTSUPP", Category.UNSUPPORTED, "not supported by the driver or the kernel"));
 
     /** Looks up an errno, which may be given as a positive or negative number. */
     public static Errno of(int number) {

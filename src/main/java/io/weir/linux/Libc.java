@@ -103,7 +103,7 @@ public final class Libc {
                 Arena arena = Arena.ofConfined()) {
             MemorySegment cookie = arena.allocate(JAVA_LONG);
             SOCKET_OPTION.checkErrno(
-                    "asking for the network namespace",
+                    "querying the network namespace",
                     socket.number(),
                     SOL_SOCKET,
                     SO_NETNS_COOKIE,

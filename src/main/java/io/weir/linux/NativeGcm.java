@@ -96,7 +96,7 @@ public final class NativeGcm {
         int length = (int) text.byteSize() - TAG_BYTES;
         MemorySegment tag = text.asSlice(length);
         MemorySegment written = arena.allocate(JAVA_INT);
-        MemorySegment context = (MemorySegment) create.checkErrno("making a cipher");
+        MemorySegment context = (MemorySegment) create.checkErrno("creating a cipher");
         MemorySegment secret = arena.allocateFrom(JAVA_BYTE, key);
         try {
             return init.call(context, cipher, secret, arena.allocateFrom(JAVA_BYTE, nonce), encrypt ? 1 : 0) == 1

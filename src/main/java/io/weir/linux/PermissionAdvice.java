@@ -9,11 +9,11 @@ import java.util.List;
 public final class PermissionAdvice {
 
     static final String MISSING =
-            "it takes CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON, held on the host and not only within a container";
+            "this requires CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON, held on the host and not only within a container";
 
     static final String REFUSED =
-            "the capabilities for it are there, but this kernel forbids it: its log (dmesg) may name a lockdown or a security"
-                    + " module; allow it there, or do without";
+            "the process has the required capabilities, but this kernel forbids it: its log (dmesg) may name a lockdown or a security"
+                    + " module; allow the operation there";
 
     // Bits of capabilities(7)
     private static final long NET_ADMIN = 1L << 12;

@@ -42,7 +42,7 @@ record FrozenNodeDetector(Duration interval, Duration timeout) {
             throw failed.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(failed);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            throw new CommandFailure(ExitCode.FAILED, "interrupted before the node answered", interrupted);
+            throw new CommandFailure(ExitCode.FAILED, "interrupted before the node responded", interrupted);
         }
     }
 

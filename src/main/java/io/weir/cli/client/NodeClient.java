@@ -227,7 +227,7 @@ public final class NodeClient {
         }
         ReadyView ready = ViewReader.read(parsed(response), ReadyView.class);
         if (!ready.ready()) {
-            throw notWeir("its response has no readiness");
+            throw notWeir("its response does not report readiness");
         }
         return ready;
     }
@@ -261,7 +261,7 @@ public final class NodeClient {
         return new CommandFailure(
                 ExitCode.UNREACHABLE,
                 "the node at " + address.url()
-                        + " accepted the connection but does not answer: its process is stopped or hangs; see its log, or restart it"
+                        + " accepted the connection but does not respond: its process is stopped or hangs; see its log, or restart it"
                         + (isChange ? ". The request may still take effect when the node resumes" : ""));
     }
 
@@ -353,11 +353,12 @@ public final class NodeClient {
             case 401 ->
                 new CommandFailure(
                         ExitCode.UNSUPPORTED,
-                        "the node at " + address.url() + " wants "
-                                + (address.key().isPresent() ? "a different key" : "a key")
-                                + ": name its file with --key-file, or its configuration with -c");
+                        "the node at " + address.url() + " requires "
+                                + (address.key().isPresent() ? "a different API key" : "an API key")
+                                + ": pass the key file with --key-file, or the node's configuration with -c");
             case 403 ->
-                new CommandFailure(ExitCode.UNSUPPORTED, "the node at " + address.url() + " refuses: " + message);
+                new CommandFailure(
+                        ExitCode.UNSUPPORTED, "the node at " + address.url() + " refused the request: " + message);
 
             case 400, 422 -> new CommandFailure(ExitCode.USAGE, details(message, error.details()));
             default -> new CommandFailure(ExitCode.FAILED, message);

@@ -23,7 +23,7 @@ public final class NodeOptions {
     @Option(
             names = "--key-file",
             paramLabel = "FILE",
-            description = "File that holds the key (or WEIR_KEY_FILE, or the key itself in WEIR_KEY)")
+            description = "File with the API key (or WEIR_KEY_FILE, or the key itself in WEIR_KEY)")
     private @Nullable Path keyFile;
 
     @Option(

@@ -63,7 +63,7 @@ public final class NodeOrPins {
         if (pins != null) {
             if (!node.given().isEmpty()) {
                 throw CommandFailure.usage(node.given().getFirst()
-                        + " and --pin-path cannot be combined: with --pin-path no node is asked");
+                        + " and --pin-path cannot be combined: --pin-path does not use the admin API");
             }
             if (!checksFile) {
                 PinOptions.requireSame(pins, node.givenConfig(), services, note);
@@ -85,7 +85,7 @@ public final class NodeOrPins {
         try {
             T read = ofPins.apply(path);
             note.accept(
-                    "no node answers; showing the data path under " + path + " instead (" + failed.getMessage() + ")");
+                    "no node responds; showing the data path under " + path + " instead (" + failed.getMessage() + ")");
             return read;
         } catch (CommandFailure neither) {
             throw neither.exitCode() == ExitCode.UNREACHABLE

@@ -47,8 +47,8 @@ public final class PinOptions {
                 .map(NodeLocation::pinPath)
                 .filter(configured -> !configured.equals(option.normalize()))
                 .ifPresent(configured -> {
-                    throw CommandFailure.usage(
-                            "one data path at a time: --pin-path " + option + ", or that of -c, " + configured);
+                    throw CommandFailure.usage("one data path at a time: --pin-path " + option
+                            + ", or the pin path in the -c file, " + configured);
                 });
     }
 

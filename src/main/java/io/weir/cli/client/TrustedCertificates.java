@@ -76,7 +76,7 @@ final class TrustedCertificates {
     static String reason(Exception failed) {
         return switch (failed) {
             case NoSuchFileException _ -> "it does not exist";
-            case AccessDeniedException _ -> "this user may not read it";
+            case AccessDeniedException _ -> "permission denied";
             default -> String.valueOf(failed.getMessage());
         };
     }
@@ -96,7 +96,7 @@ final class TrustedCertificates {
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String kind) throws CertificateException {
             if (!chain[0].equals(wanted)) {
-                throw new CertificateException("it is not the one in the node's file");
+                throw new CertificateException("it differs from the certificate in the node's configuration");
             }
         }
 

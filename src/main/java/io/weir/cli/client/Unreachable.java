@@ -34,7 +34,7 @@ final class Unreachable {
     private static String why(NodeAddress address, IOException failed) {
         return switch (failed) {
             case ConnectTimeoutException _ ->
-                "no answer within " + NodeClient.CONNECT_TIMEOUT.toSeconds() + " s; is the host up?";
+                "no response within " + NodeClient.CONNECT_TIMEOUT.toSeconds() + " s; is the host up?";
             case SocketTimeoutException _ ->
                 "it accepted the connection, but did not respond within " + NodeClient.ANSWER_TIMEOUT.toSeconds()
                         + " s";
@@ -46,7 +46,7 @@ final class Unreachable {
                 "its certificate is not trusted (" + innermost(refused).getMessage() + "); "
                         + (isForAnotherName(refused)
                                 ? "it must have " + address.url().getHost() + " as a subjectAltName"
-                                : "name its authority with --ca-file");
+                                : "pass its CA certificate with --ca-file");
             case SSLException _ ->
                 "the TLS handshake failed (" + failed.getMessage() + "); an admin API without :tls needs http://";
             default -> failed.getMessage() + "; check that this is an admin API, and use https:// if it has :tls";

@@ -82,7 +82,7 @@ final class BackendCommand extends PrintingCommand {
         show(
                 view,
                 () -> out().print("""
-                # As root on each server of %s. Its program must listen on %s, or on all addresses.
+                # As root on each server of %s. The application must listen on %s, or on all addresses.
                 set -e
                 %s
 

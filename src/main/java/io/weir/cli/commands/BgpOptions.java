@@ -42,7 +42,7 @@ final class BgpOptions {
     Optional<SetupRequest.Peering> peering(List<String> morePeers) {
         refuseIf(
                 routers.isEmpty() && (as != null || routerAs != null || !morePeers.isEmpty()),
-                "--as, --router-as and a second --peer are for BGP: name a router with --bgp");
+                "--as, --router-as and a second --peer are for BGP: add --bgp ROUTER");
         return routers.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new SetupRequest.Peering(
@@ -54,7 +54,8 @@ final class BgpOptions {
 
     private static Optional<Long> number(String option, @Nullable Long number) {
         refuseIf(
-                number != null && (number < 1 || number > LAST_AS), option + " is 1 to " + LAST_AS + ", not " + number);
+                number != null && (number < 1 || number > LAST_AS),
+                option + " must be from 1 to " + LAST_AS + ", not " + number);
         return Optional.ofNullable(number);
     }
 }

@@ -40,7 +40,7 @@ final class ClusterCommand extends NodeCommand {
     @Parameters(
             index = "0",
             arity = "0..1",
-            paramLabel = "WHAT",
+            paramLabel = "ACTION",
             description = "status (default), nodes, sync, diff, invite or forget")
     private String what = ACTIONS.getFirst();
 
@@ -82,7 +82,7 @@ final class ClusterCommand extends NodeCommand {
 
     private void print(ClusterView cluster) {
         if (cluster.status().equals("disabled")) {
-            out().println("the node has no cluster: write :cluster {:enabled true} under :settings, and restart it");
+            out().println("clustering is disabled: set :cluster {:enabled true} under :settings, and restart it");
             return;
         }
         // Fall back to the node's id, because older versions of Weir do not send node names.
@@ -97,13 +97,13 @@ final class ClusterCommand extends NodeCommand {
         cluster.trouble().ifPresent(trouble -> out().println(role + trouble));
         cluster.behind().ifPresent(behind -> out().println("not ready: " + behind));
         if (cluster.insecure()) {
-            out().println("insecure: whoever reaches the port can join; write a :keyring-file");
+            out().println("insecure: anyone who can reach the cluster port can join; set :keyring-file");
         }
         List<String> oldPeers =
                 cluster.withoutForwardSecrecy().stream().map(name).toList();
         if (!oldPeers.isEmpty()) {
             out().println("links without forward secrecy: to " + String.join(", ", oldPeers)
-                    + "; upgrade them, then write :require-forward-secrecy true");
+                    + "; upgrade them, then set :require-forward-secrecy true");
         }
         connections(cluster.sync(), name).printSection(out());
         Table refused = new Table("REFUSED FROM PEERS", "COUNT");

@@ -58,7 +58,7 @@ final class ConnectionOptions {
         if (proxy != null) {
             throw new CommandFailure(
                     ExitCode.UNREACHABLE,
-                    "only a node knows connections by their proxy: start it, or ask for a --target instead");
+                    "--proxy needs a running node: start the node, or filter by --target instead");
         }
         Predicate<Flow> all = matching(target(), (wanted, flow) -> isAt(flow.target(), wanted));
         return all.and(matching(

@@ -81,7 +81,7 @@ final class ConnectionsCommand extends PrintingCommand {
     }
 
     private void validateOptions() {
-        refuseIf(limit != null && limit < 1, "--limit is 1 or more, not " + limit);
+        refuseIf(limit != null && limit < 1, "--limit must be at least 1, not " + limit);
         refuseIf(
                 failed && (delete || source.given().contains("--pin-path")),
                 "--failed needs a node, and cannot be combined with --delete or --pin-path");
@@ -90,16 +90,21 @@ final class ConnectionsCommand extends PrintingCommand {
                 delete && limit != null, "--limit and --delete cannot be combined: all matching connections are ended");
         refuseIf(
                 delete && source.given().contains("--pin-path"),
-                "--pin-path and --delete cannot be combined: only a node ends connections");
+                "--pin-path and --delete cannot be combined: only a running node can end connections");
     }
 
     private int delete() {
         Map<String, Optional<String>> query = wanted.query();
         boolean isFiltered = query.values().stream().anyMatch(Optional::isPresent);
         refuseIf(isFiltered && all, "--all ends every connection: remove either --all or the filter options");
-        refuseIf(!isFiltered && !all, "choose connections, such as with --target, or end every one with --all");
+        refuseIf(
+                !isFiltered && !all,
+                "select connections with a filter such as --target, or end all of them with --all");
         return source.read(
-                services(), node -> delete(node, query), needsNode("only a node ends connections"), this::note);
+                services(),
+                node -> delete(node, query),
+                needsNode("only a running node can end connections"),
+                this::note);
     }
 
     private int delete(NodeClient node, Map<String, Optional<String>> query) {
@@ -127,7 +132,7 @@ final class ConnectionsCommand extends PrintingCommand {
         out().flush();
         String connections = Plural.of(count, "connection");
         String withoutTerminal = "nothing was ended: " + connections
-                + " would end, but there is no terminal to confirm on; --yes ends them without a question";
+                + " would end, but there is no terminal to confirm on; --yes ends them without confirmation";
         Optional<String> answer = services().ask("End " + connections + "? [y/N] ");
         return answer.orElseThrow(() -> CommandFailure.usage(withoutTerminal))
                 .strip()
@@ -146,7 +151,7 @@ final class ConnectionsCommand extends PrintingCommand {
         JsonNode answer = source.read(
                 services(),
                 node -> noted(node).get(NodeClient.path("connections/failed", query)),
-                needsNode("only a node knows failed connections"),
+                needsNode("only a running node can list failed connections"),
                 this::note);
         show(answer, FailuresView.class, failures -> FailureRows.print(failures, out()));
         return ExitCode.DONE;
@@ -169,7 +174,7 @@ final class ConnectionsCommand extends PrintingCommand {
                                 services().pinned(path)::connections, wanted.ofPinned(), limit, printer)),
                 this::note);
         if (!isJson() && printed == limit) {
-            out().println("the first " + limit + "; --limit shows more");
+            out().println("showing the first " + limit + "; --limit shows more");
         }
         return ExitCode.DONE;
     }

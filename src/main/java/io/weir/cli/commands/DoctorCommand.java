@@ -59,7 +59,7 @@ final class DoctorCommand extends PrintingCommand {
                 .filter(finding -> finding.level() != Level.GOOD)
                 .sorted(Comparator.comparing(Finding::level))
                 .toList();
-        out().println(todo.isEmpty() ? "nothing is left to do" : "\nWhat to do, the most important first:");
+        out().println(todo.isEmpty() ? "no problems found" : "\nWhat to do, the most important first:");
         todo.forEach(finding -> out().println(finding.level().mark() + " " + finding.text()));
     }
 }

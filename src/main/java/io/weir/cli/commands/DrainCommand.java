@@ -62,7 +62,7 @@ final class DrainCommand extends NodeCommand {
             description = "The time after which the drain times out (default: as configured)")
     private @Nullable Integer timeout;
 
-    @Option(names = "--if-needed", description = "Exit with 0 if the target is drained already")
+    @Option(names = "--if-needed", description = "Exit with 0 if the target is already drained")
     private boolean ifNeeded;
 
     @Override
@@ -70,7 +70,7 @@ final class DrainCommand extends NodeCommand {
         requireTargets(target);
         refuseIf(
                 timeout != null && (timeout < 1 || timeout > MAX_TIMEOUT_SECONDS),
-                "--timeout is 1 to " + MAX_TIMEOUT_SECONDS + " seconds, not " + timeout);
+                "--timeout must be from 1 to " + MAX_TIMEOUT_SECONDS + " seconds, not " + timeout);
     }
 
     @Override

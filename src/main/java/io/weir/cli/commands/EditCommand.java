@@ -36,7 +36,7 @@ final class EditCommand extends TextCommand {
                 if (isDone) {
                     Files.delete(file);
                 } else {
-                    note("your text is kept in " + file + ", for 'weir apply'");
+                    note("your text is kept in " + file + "; you can pass it to 'weir apply'");
                 }
             }
         } catch (IOException failed) {
@@ -62,7 +62,7 @@ final class EditCommand extends TextCommand {
             throw new CommandFailure(
                     ExitCode.FAILED,
                     "nothing has changed, because '" + editor + "' exited with " + code
-                            + "; EDITOR names another editor");
+                            + "; set EDITOR to use another editor");
         }
     }
 }

@@ -39,7 +39,7 @@ final class ExplainCommand extends NodeCommand {
     @Option(names = "--udp", description = "The connection uses UDP instead of TCP")
     private boolean udp;
 
-    @Option(names = "--sni", paramLabel = "NAME", description = "The server name in the client's TLS hello")
+    @Option(names = "--sni", paramLabel = "NAME", description = "The server name in the TLS ClientHello")
     private @Nullable String sni;
 
     @Override

@@ -68,7 +68,7 @@ final class HealthCommand extends NodeCommand {
     void validateOptions() {
         refuseIf(
                 force != null && !FORCE_VALUES.contains(force),
-                "--force is healthy, unhealthy or auto, not '" + force + "'");
+                "--force must be healthy, unhealthy or auto, not '" + force + "'");
         refuseIf(
                 proxy != null && target == null && isTarget(proxy),
                 "the proxy comes first: 'weir health PROXY " + proxy + "'");
@@ -76,7 +76,7 @@ final class HealthCommand extends NodeCommand {
             target(target);
         } else if (force != null || check) {
             throw CommandFailure.usage(
-                    (check ? "--check" : "--force") + " is for one target: name its proxy and its address");
+                    (check ? "--check" : "--force") + " needs a single target: give its proxy and its address");
         }
         if (!check && !trial.given().isEmpty()) {
             throw CommandFailure.usage("--" + trial.given().keySet().iterator().next() + " requires --check");

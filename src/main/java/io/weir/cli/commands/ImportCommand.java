@@ -62,7 +62,7 @@ final class ImportCommand extends Subcommand {
         imported.keepalived()
                 .filter(_ -> !vrrp)
                 .ifPresent(text -> remarks.append(
-                                "\nVRRP stays with keepalived. Its file becomes this one, which --vrrp prints alone:\n\n")
+                                "\nVRRP stays with keepalived. This is its new configuration (--vrrp prints only this):\n\n")
                         .append(ControlCharacters.replaceInLines(text)));
         err().print(remarks);
         err().flush();

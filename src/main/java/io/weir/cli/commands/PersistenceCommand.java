@@ -62,7 +62,7 @@ final class PersistenceCommand extends NodeCommand {
             show(
                     node.delete(path),
                     ClearedView.class,
-                    done -> out().println("forgot " + Plural.of(done.cleared(), "client")));
+                    done -> out().println("cleared " + Plural.of(done.cleared(), "client")));
         } else {
             show(node.get(path), StoredClientsView.class, this::print);
         }

@@ -72,13 +72,13 @@ final class Privileges {
         long bounding = set(status, "CapBnd:");
         String names = missing.stream().map(Enum::name).collect(Collectors.joining(" and "));
         if (missing.stream().anyMatch(one -> !one.in(bounding))) {
-            return Optional.of(names + " missing, which not even root has here: let the container or the unit have it"
+            return Optional.of(names + " missing, even for root: allow it in the container or the systemd unit"
                     + " (--cap-add, CapabilityBoundingSet=)");
         }
         return Optional.of(names
                 + (isRoot(status)
                         ? " missing, which this root process has dropped: start it with these capabilities"
-                        : " missing: run it with sudo, or let the unit give it to the user (AmbientCapabilities=)"));
+                        : " missing: run it with sudo, or grant it in the systemd unit (AmbientCapabilities=)"));
     }
 
     private static long set(List<String> status, String name) {

@@ -85,7 +85,7 @@ final class RunCommand extends Subcommand {
     private static String stopped(Settings settings) {
         return settings.onStop() == Settings.OnStop.DETACH
                 ? "stopped, and the data path is detached"
-                : "stopped; the data path goes on forwarding until 'weir detach'";
+                : "stopped; the data path continues forwarding until 'weir detach'";
     }
 
     /**

@@ -89,7 +89,7 @@ final class RunOptions {
     }
 
     private Configuration fromFile(CommandServices services, Path file) {
-        refuseIf(port != null || target != null, "-p and -t describe a proxy on an interface: name it with -i");
+        refuseIf(port != null || target != null, "-p and -t need an interface: add -i IFACE");
         Configuration configuration = services.loadForStart(file);
         if (!configuration.refusals().isEmpty()) {
             throw new CommandFailure(ExitCode.USAGE, configuration.refusals());

@@ -191,11 +191,11 @@ final class SetupCommand extends Subcommand {
             return ExitCode.DONE;
         }
         if (!files.isChanged()) {
-            out().println("the files are as they should be");
+            out().println("the files are up to date");
         } else if (yes
                 || isConfirmed(
-                        "Write this?",
-                        "nothing was written: there is no terminal to confirm on; --yes writes without a question")) {
+                        "Write these files?",
+                        "nothing was written: there is no terminal to confirm on; --yes writes without confirmation")) {
             files.write(services()).forEach(out()::println);
         } else {
             out().println("nothing was written");
@@ -213,7 +213,10 @@ final class SetupCommand extends Subcommand {
         if (dryRun) {
             return ExitCode.DONE;
         }
-        if (!yes && !isConfirmed("Do this?", "nothing was changed, because there is no terminal to ask: add --yes")) {
+        if (!yes
+                && !isConfirmed(
+                        "Undo the setup?",
+                        "nothing was changed, because there is no terminal to confirm on: add --yes")) {
             out().println("nothing was changed");
             return ExitCode.DONE;
         }
@@ -231,8 +234,8 @@ final class SetupCommand extends Subcommand {
         if (imported.breaks()) {
             throw new CommandFailure(
                     ExitCode.FAILED,
-                    "nothing was written, because something would break: take those lines out of a copy of " + file
-                            + ", or correct by hand what 'weir import' prints");
+                    "nothing was written, because something would break: remove those lines from a copy of " + file
+                            + ", or edit the output of 'weir import' by hand");
         }
         Switchover switchover = new Switchover(services(), imported, etc);
         Optional<IpAddress> peer =
@@ -334,7 +337,7 @@ final class SetupCommand extends Subcommand {
         List<String> steps = new ArrayList<>(List.of("", "Then, on this host:"));
         setup.missingAddresses()
                 .forEach(address -> steps.add("  ip address add " + address
-                        + "    # unless routers lead it here; the next boot needs it, too"));
+                        + "    # unless it is routed to this host; also needed after a reboot"));
         String restart = setup.bird().isPresent()
                 ? "  usermod -aG bird weir && systemctl restart weir bird"
                 : "  systemctl restart weir" + (setup.peer().isPresent() ? " keepalived" : "");
@@ -345,11 +348,11 @@ final class SetupCommand extends Subcommand {
                         shared
                                 ? List.of(
                                         "  weir cluster invite",
-                                        "and on the other one the command that it prints, unless that was done.")
+                                        "and run the command that it prints on the other host, unless you already have.")
                                 : List.of(
                                         "  scp -p " + etc.resolve("weir/keyring") + " root@"
                                                 + setup.peer().orElseThrow().beforePort() + ":/etc/weir/",
-                                        "and on the other one, unless that was done:",
+                                        "and on the other host, unless it is already set up:",
                                         "  weir setup " + options + " --yes",
                                         restart)));
         if (mode() == Mode.DSR) {

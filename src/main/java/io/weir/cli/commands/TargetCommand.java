@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
         })
 final class TargetCommand extends RevisingCommand {
 
-    @Parameters(index = "0", paramLabel = "WHAT", description = "add, remove or weight")
+    @Parameters(index = "0", paramLabel = "ACTION", description = "add, remove or weight")
     private String what = "";
 
     @Parameters(index = "1", paramLabel = "PROXY", description = "The name of the proxy")
@@ -40,12 +40,12 @@ final class TargetCommand extends RevisingCommand {
             index = "3",
             arity = "0..1",
             paramLabel = "WEIGHT",
-            description = "0 to " + Target.MAX_WEIGHT + " (default of add: that of the others)")
+            description = "0 to " + Target.MAX_WEIGHT + " (default for add: the weight of the other targets)")
     private @Nullable Integer weight;
 
     @Option(
             names = "--if-needed",
-            description = "Exit with 0 if the target is added or removed already; add still sets a given weight")
+            description = "Exit with 0 if the target is already added or removed; add still sets a given weight")
     private boolean ifNeeded;
 
     @Override
@@ -72,7 +72,7 @@ final class TargetCommand extends RevisingCommand {
 
     private JsonNode addIfNeeded(NodeClient node, String path) {
         return node.callUnless("duplicate-name", "POST", path)
-                .orElseGet(() -> weight == null ? unchanged(proxy + " has " + target + " already") : node.put(path));
+                .orElseGet(() -> weight == null ? unchanged(proxy + " already has " + target) : node.put(path));
     }
 
     private JsonNode removeIfNeeded(NodeClient node, String path) {

@@ -94,7 +94,7 @@ abstract class TextCommand extends RevisingCommand {
         if (!yes
                 && !isConfirmed(
                         "Apply this?",
-                        "nothing has changed: there is no terminal to confirm on; --yes applies without a question")) {
+                        "nothing has changed: there is no terminal to confirm on; --yes applies without confirmation")) {
             out().println("nothing has changed");
             return false;
         }

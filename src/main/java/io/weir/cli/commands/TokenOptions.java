@@ -44,7 +44,7 @@ final class TokenOptions {
             return token;
         }
         if (token != null || file == null) {
-            throw CommandFailure.usage("write either --token or --token-file");
+            throw CommandFailure.usage("use either --token or --token-file");
         }
         try {
             if (file.toString().equals("-")) {
@@ -56,7 +56,7 @@ final class TokenOptions {
         } catch (IOException unreadable) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "--token-file: cannot read " + file + "; name a file that this user may read, or -",
+                    "--token-file: cannot read " + file + "; give a readable file, or - for standard input",
                     unreadable);
         }
     }

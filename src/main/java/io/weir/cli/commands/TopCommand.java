@@ -54,13 +54,13 @@ final class TopCommand extends NodeCommand {
     void validateOptions() {
         refuseIf(
                 !(interval >= SHORTEST_SECONDS && interval <= LONGEST_SECONDS),
-                "--interval is 0.1 to 3600 seconds, not " + interval);
-        refuseIf(pages != null && pages < 1, "-n is 1 or more, not " + pages);
+                "--interval must be from 0.1 to 3600 seconds, not " + interval);
+        refuseIf(pages != null && pages < 1, "-n must be at least 1, not " + pages);
         order = Arrays.stream(TopRow.Order.values())
                 .filter(one -> TextFormat.word(one).equals(sort))
                 .findFirst()
-                .orElseThrow(() ->
-                        CommandFailure.usage("--sort is new, active, bytes, packets or target, not '" + sort + "'"));
+                .orElseThrow(() -> CommandFailure.usage(
+                        "--sort must be new, active, bytes, packets or target, not '" + sort + "'"));
     }
 
     @Override

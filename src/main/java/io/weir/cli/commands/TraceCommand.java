@@ -73,7 +73,7 @@ final class TraceCommand extends NodeCommand {
 
     @Override
     void validateOptions() {
-        refuseIf(maxPackets < 1, "-n is 1 or more, not " + maxPackets);
+        refuseIf(maxPackets < 1, "-n must be at least 1, not " + maxPackets);
     }
 
     @Override
@@ -114,8 +114,7 @@ final class TraceCommand extends NodeCommand {
             }
             throw new CommandFailure(
                     ExitCode.FAILED,
-                    "--pcap: cannot write " + pcap
-                            + "; name a file in a directory with room that this user may write to",
+                    "--pcap: cannot write " + pcap + "; choose a writable directory with free space",
                     failed);
         }
     }

@@ -93,8 +93,8 @@ final class UsageProblem {
         if (!taken.isEmpty()
                 && command.findOption("--proxy") != null
                 && NodeCommand.isTarget(first) != NodeCommand.isTarget(word)) {
-            return "the proxy is an option: '" + name + " " + (NodeCommand.isTarget(first) ? first : word) + " --proxy "
-                    + (NodeCommand.isTarget(first) ? word : first) + "'";
+            return "give the proxy with --proxy: '" + name + " " + (NodeCommand.isTarget(first) ? first : word)
+                    + " --proxy " + (NodeCommand.isTarget(first) ? word : first) + "'";
         }
         if (command.name().equals("reload") && isFile(word)) {
             return "'weir reload' takes no '" + word + "': it reloads the file that weir was started with";

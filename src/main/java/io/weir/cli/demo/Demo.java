@@ -66,7 +66,7 @@ public final class Demo implements AutoCloseable {
         DemoProcess balancer = restartWeir(weir);
         stopWeir(balancer);
         out.println("");
-        out.println("All of it is true. " + seconds() + " s; everything is removed.");
+        out.println("All checks passed in " + seconds() + " s; everything is removed.");
     }
 
     private void introduce() {
@@ -136,7 +136,7 @@ public final class Demo implements AutoCloseable {
         }
         out.println("");
         tick("every connection was answered, in the proportion of the weights");
-        expect(!DemoNetwork.forwards(), "the load balancer forwards packets that are not for it");
+        expect(!DemoNetwork.forwards(), "the load balancer forwards packets that are not addressed to it");
         tick("every server saw the VIP as the source (:mode :full-nat): no route was needed, and forwarding is off");
     }
 
@@ -147,9 +147,9 @@ public final class Demo implements AutoCloseable {
         String percent = first.await(line -> percent(line) >= 25);
         weir.kill();
         out.println("  kill -9 " + weir.pid() + ", at " + percent + " % of a download");
-        checkAnswers("new connections are answered with weir dead");
+        checkAnswers("new connections are answered while weir is down");
         first.finish();
-        tick("the download is complete and its checksum right");
+        tick("the download is complete and its checksum is correct");
 
         DemoProcess second = startDownload(DemoNetwork.VIP_V6, LONG_DOWNLOAD);
         percent = second.await(line -> percent(line) >= 5);
@@ -158,25 +158,27 @@ public final class Demo implements AutoCloseable {
         expect(second.isAlive(), "the second download ended before weir was back: it proves nothing");
         out.println(String.format(
                 Locale.ROOT,
-                "  weir started again, at %s %% of another download; after %.1f s it has taken over what it found",
+                "  weir started again, at %s %% of another download; after %.1f s it has taken over the data path",
                 percent,
                 (System.nanoTime() - began) / 1e9));
         checkAnswers("new connections are answered");
         second.finish();
-        tick("that download is complete and its checksum right too");
+        tick("that download is complete and its checksum is correct too");
         return again;
     }
 
     private void stopWeir(DemoProcess weir) {
         out.println("");
         weir.close();
-        checkAnswers("stopped by SIGTERM, the data path goes on");
+        checkAnswers("stopped by SIGTERM, the data path keeps forwarding");
         detach();
         expect(!Files.exists(PINS), "weir detach left " + PINS);
         List<String> answers =
                 client("http", DemoNetwork.VIP_V4, "--count", "10").finish();
-        expect(answers.equals(List.of(DemoClient.REFUSED + " 10")), "after weir detach somebody answers: " + answers);
-        tick("weir detach takes the data path off: connections are refused, no pin is left");
+        expect(
+                answers.equals(List.of(DemoClient.REFUSED + " 10")),
+                "the VIP still responds after weir detach: " + answers);
+        tick("weir detach removes the data path: connections are refused, no pin is left");
     }
 
     private void checkAnswers(String sentence) {

@@ -116,7 +116,8 @@ public final class DemoClient {
             }
         }
         if (received != bytes || !Payload.hex(digest).equals(Payload.checksum(bytes))) {
-            throw new IOException("the download is damaged: " + received + " of " + bytes + " bytes, or other ones");
+            throw new IOException("the download is damaged: " + received + " of " + bytes
+                    + " bytes arrived, or the checksum is wrong");
         }
     }
 
@@ -146,7 +147,7 @@ public final class DemoClient {
                     return seenBy(text);
                 } catch (SocketTimeoutException lost) {
                     if (attempt == UDP_TRIES) {
-                        throw new IOException("no answer to " + UDP_TRIES + " datagrams", lost);
+                        throw new IOException("no reply to " + UDP_TRIES + " datagrams", lost);
                     }
                 }
             }
@@ -158,7 +159,7 @@ public final class DemoClient {
         String[] parts = answer.strip().split(" ");
         String vip = server.getAddress().getHostAddress();
         if (parts.length != 3 || !parts[1].equals(vip)) {
-            throw new IOException("the server says '" + answer.strip() + "', but the VIP is " + vip);
+            throw new IOException("the server replied '" + answer.strip() + "', but the VIP is " + vip);
         }
         return parts[0];
     }
@@ -185,7 +186,7 @@ public final class DemoClient {
         while (ends < 2) {
             int next = in.read();
             if (next < 0) {
-                throw new IOException("the server closed without an answer");
+                throw new IOException("the server closed the connection without a response");
             }
             ends = next == '\n' ? ends + 1 : next == '\r' ? ends : 0;
         }

@@ -27,7 +27,7 @@ final class DemoLock implements AutoCloseable {
         } catch (IOException e) {
             throw new DemoFailure("cannot lock out other demos: " + e.getMessage(), e);
         }
-        throw new DemoFailure("another demo is running: wait for its end");
+        throw new DemoFailure("another demo is running: wait until it ends");
     }
 
     @Override

@@ -58,7 +58,7 @@ final class DemoProcess implements AutoCloseable {
         }
     }
 
-    /** Waits for a line that matches. Fails with the last output if the process ends first or takes too long. */
+    /** Waits for a line that matches. Fails with the last output if the process ends first or timed out. */
     String await(Predicate<String> wanted) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
         try {
@@ -66,7 +66,7 @@ final class DemoProcess implements AutoCloseable {
                 String line = lines.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
                 if (line == null || line.equals(END)) {
                     throw new DemoFailure(
-                            "'weir " + what + "' " + (line == null ? "takes too long" : "ended") + lastOutput());
+                            "'weir " + what + "' " + (line == null ? "timed out" : "ended") + lastOutput());
                 }
                 output.add(line);
                 if (wanted.test(line)) {
@@ -83,7 +83,7 @@ final class DemoProcess implements AutoCloseable {
     List<String> finish() {
         try {
             if (!process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)) {
-                throw new DemoFailure("'weir " + what + "' takes too long" + lastOutput());
+                throw new DemoFailure("'weir " + what + "' timed out" + lastOutput());
             }
             for (String line = lines.take(); !line.equals(END); line = lines.take()) {
                 output.add(line);
@@ -128,7 +128,7 @@ final class DemoProcess implements AutoCloseable {
     private String lastOutput() {
         return output.isEmpty()
                 ? ""
-                : "; it said: " + String.join(" | ", output.subList(Math.max(0, output.size() - 3), output.size()));
+                : "; last output: " + String.join(" | ", output.subList(Math.max(0, output.size() - 3), output.size()));
     }
 
     private void read() {

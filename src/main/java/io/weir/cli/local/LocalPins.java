@@ -91,7 +91,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
         List<String> vips = HeldVips.under(pinPath);
         if (!vips.isEmpty()) {
             throw new IllegalStateException("this host has VIPs by VRRP (" + String.join(", ", vips)
-                    + "), and their connections would end with the data path: run 'weir standby' or stop keepalived before, so that they"
+                    + "), and their connections would end with the data path: run 'weir standby' or stop keepalived first, so that they"
                     + " continue on another node; --force ends them");
         }
         List<IpAddress> announced = new Announcements(pinPath).vips();
@@ -99,7 +99,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
             throw new IllegalStateException(
                     "this host announces VIPs by BGP ("
                             + announced.stream().map(IpAddress::toString).collect(Collectors.joining(", "))
-                            + "), and their packets would be lost with the data path: run 'weir standby' before; --force withdraws them");
+                            + "), and their packets would be lost with the data path: run 'weir standby' first; --force withdraws them");
         }
     }
 

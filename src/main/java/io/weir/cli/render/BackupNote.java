@@ -21,7 +21,8 @@ public final class BackupNote {
                     .vips();
             return vips.isEmpty() || vips.stream().anyMatch(vip -> vip.role().equals("master"))
                     ? Optional.empty()
-                    : Optional.of("this node is the backup: the traffic is on the other node, so ask there");
+                    : Optional.of(
+                            "this node is the backup: the traffic is on the other node, so run this command there");
         } catch (CommandFailure failed) {
             if (failed.exitCode() == ExitCode.UNREACHABLE) {
                 throw failed; // rethrow, or the command would wait for the same timeout again on its next request

@@ -57,7 +57,8 @@ public final class ConfigurationSummary {
     }
 
     private static String warning(Proxy proxy) {
-        return "proxy '" + proxy.name() + "' listens without :address on a host that forwards: it also takes port "
+        return "proxy '" + proxy.name()
+                + "' listens without :address on a host with IP forwarding: it also captures port "
                 + proxy.listen().portsText()
                 + " of traffic that is only routed through; give it the :address of the service, or :address :local";
     }

@@ -33,7 +33,7 @@ public record DifferencesPage(DifferencesView view) {
             int peers = view.peers().size();
             out.println(
                     peers == 0
-                            ? "no peer was compared, because none answers; this node's configuration matches its file or revision"
+                            ? "no peer was compared, because none responds; this node's configuration matches its file or revision"
                             : "no difference; compared with " + Plural.of(peers, "peer"));
         }
     }

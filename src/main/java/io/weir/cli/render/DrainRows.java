@@ -36,7 +36,7 @@ public final class DrainRows {
         if (!peers.isEmpty()) {
             return remaining + " left, and those at " + peers + ", which are being counted";
         }
-        return remaining == 0 ? "those that are left are being counted" : remaining + " left";
+        return remaining == 0 ? "the remaining connections are being counted" : remaining + " left";
     }
 
     /** The names of the peers that have not counted their connections yet; empty if all have. */

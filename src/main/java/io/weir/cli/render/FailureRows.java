@@ -19,7 +19,7 @@ public final class FailureRows {
 
     public static void print(FailuresView failures, PrintWriter out) {
         if (failures.connections().isEmpty()) {
-            out.println("no failed connection is known");
+            out.println("no failed connections are recorded");
         } else {
             new Table("TIME", "PROTOCOL", "CLIENT", "VIP", "PROXY", "TARGET", "WHY")
                     .rows(failures.connections(), FailureRows::cells)
@@ -32,8 +32,8 @@ public final class FailureRows {
         }
         if (failures.omitted() > 0) {
             out.println(
-                    Plural.of(failures.omitted(), "further one was", "further ones were")
-                            + " only counted since the node started, of all clients and proxies, because too many came in one second");
+                    Plural.of(failures.omitted(), "more failure was", "more failures were")
+                            + " counted but not recorded since the node started (all clients and proxies), because too many occurred in one second");
         }
     }
 

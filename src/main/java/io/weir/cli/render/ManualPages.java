@@ -24,8 +24,8 @@ public final class ManualPages {
         /var/lib/weir  The node's id, drains, forced health, revisions and the DNS cache.
         /var/log/weir/access.log  The access log, once :access-log is enabled. The node's own log is in the journal.
         /run/weir  Readiness, locks, and keepalived's FIFO.
-        /sys/fs/bpf/weir  The pinned data path, which forwards also while no process runs.
-        /usr/share/doc/weir  The manual: README.md lists the pages in docs. For a fault, begin with docs/troubleshooting.md.
+        /sys/fs/bpf/weir  The pinned data path, which keeps forwarding while the node is stopped.
+        /usr/share/doc/weir  The manual: README.md lists the pages in docs. To diagnose a problem, begin with docs/troubleshooting.md.
         /usr/share/weir  Alert rules for Prometheus, and a dashboard for Grafana.
         """;
 

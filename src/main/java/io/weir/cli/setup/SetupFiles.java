@@ -152,7 +152,7 @@ public final class SetupFiles {
                 throw new CommandFailure(
                         ExitCode.USAGE,
                         Stream.concat(
-                                        Stream.of("nothing was written, because this could not run:"),
+                                        Stream.of("nothing was written, because the configuration is invalid:"),
                                         wrong.stream()
                                                 .map(line -> line.replace(
                                                         name,
@@ -221,7 +221,7 @@ public final class SetupFiles {
         drafts.stream()
                 .filter(Draft::isChanged)
                 .forEach(draft -> lines.add(draft.futureCopy()
-                        .map(copy -> "replace " + draft.path() + ", and keep the present file as " + copy.getFileName())
+                        .map(copy -> "replace " + draft.path() + ", and keep the current file as " + copy.getFileName())
                         .orElse("create " + draft.path())));
         return withKeyring("write ", lines);
     }
@@ -240,7 +240,7 @@ public final class SetupFiles {
                     + (keys.isPresent() ? ": the keys of the cluster" : ": a new key, which all load balancers need"));
         }
         if (isKeyringDenied) {
-            lines.add("    " + keyring + ": stays as it is, and the service may read it");
+            lines.add("    " + keyring + ": unchanged, but made readable for the service");
         }
         return lines;
     }
@@ -300,7 +300,7 @@ public final class SetupFiles {
         }
         if (isKeyringDenied) {
             services.writeSecret(keyring, key());
-            written.add("let the service read " + keyring);
+            written.add("gave the service read access to " + keyring);
         }
         return written;
     }

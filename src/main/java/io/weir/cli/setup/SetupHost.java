@@ -185,8 +185,8 @@ public final class SetupHost implements Network {
                     ExitCode.FAILED,
                     "cannot write " + file + ": "
                             + Optional.ofNullable(e.getMessage()).orElse(e.toString())
-                            + (isDiskFull(file) ? "; make room" : "; run it as root")
-                            + ", or choose another place with --etc",
+                            + (isDiskFull(file) ? "; free some disk space" : "; run it as root")
+                            + ", or choose another directory with --etc",
                     e);
         }
     }

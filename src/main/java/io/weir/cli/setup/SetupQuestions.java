@@ -49,7 +49,7 @@ public final class SetupQuestions {
                 case VIPS ->
                     several(
                             "--vip",
-                            "Address that clients use (VIP; several with blanks between)",
+                            "Address that clients use (VIP; separate several with spaces)",
                             SetupQuestions::address);
                 case PORTS ->
                     several("--port", "Ports that clients use, as in 443 10000-10100", PortRange::parse, "80");
@@ -63,7 +63,7 @@ public final class SetupQuestions {
                             "--gateway",
                             "Default gateway of the backends, which will move with the VIP",
                             SetupQuestions::address);
-                case INTERFACE -> one("--interface", "Interface where clients come in", _ -> {});
+                case INTERFACE -> one("--interface", "Interface towards the clients", _ -> {});
             };
         }
 
@@ -77,7 +77,7 @@ public final class SetupQuestions {
 
         Optional<String> error(List<String> words) {
             if (words.size() > 1 && !takesSeveral) {
-                return Optional.of("name only one");
+                return Optional.of("give only one value");
             }
             try {
                 words.forEach(parser);
@@ -144,7 +144,7 @@ public final class SetupQuestions {
         if (peer().isEmpty() && !isUnset(Part.GATEWAYS)) {
             return Optional.of(new Refusal(
                     List.of(
-                            "--gateway is for a pair, where it moves: name the other load balancer with --peer, or leave it out"),
+                            "--gateway is only for a pair: add the other load balancer with --peer, or remove --gateway"),
                     List.of(Part.PEER)));
         }
         try {
@@ -199,7 +199,7 @@ public final class SetupQuestions {
                             .filter(word -> !word.isEmpty())
                             .toList();
             Optional<String> error = words.isEmpty() && part != Part.INTERFACE
-                    ? Optional.of("this needs an answer; Ctrl-D ends without a change")
+                    ? Optional.of("a value is required; Ctrl-D quits without changes")
                     : question.error(words);
             if (error.isEmpty()) {
                 answers.put(part, words);

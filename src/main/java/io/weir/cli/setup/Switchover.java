@@ -118,7 +118,7 @@ public final class Switchover {
     public List<String> steps(Optional<IpAddress> peer, boolean isShared) {
         if (peer.isEmpty()) {
             return steps("If this host is one of a pair, run 'weir setup --undo' and repeat this with --peer ADDRESS,"
-                    + " so that connections outlive a failover.");
+                    + " so that connections survive a failover.");
         }
         return isShared
                 ? steps(

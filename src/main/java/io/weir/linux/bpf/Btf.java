@@ -90,7 +90,7 @@ public final class Btf {
 
     /** Reads the kernel's BTF object with this id. */
     public static Btf ofKernel(int id) {
-        try (Descriptor descriptor = new Descriptor(Kernel.BY_ID.check("opening types " + id, id))) {
+        try (Descriptor descriptor = new Descriptor(Kernel.BY_ID.check("opening BTF object " + id, id))) {
             return new Btf(BtfParser.parse(ByteBuffer.wrap(KernelInfo.btf(descriptor.number()))));
         }
     }

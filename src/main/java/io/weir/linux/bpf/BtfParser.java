@@ -23,7 +23,7 @@ final class BtfParser {
         try {
             return new BtfParser(section).types();
         } catch (IndexOutOfBoundsException | BufferUnderflowException damaged) {
-            throw new IllegalArgumentException("the BTF types end too early", damaged);
+            throw new IllegalArgumentException("the BTF data is truncated", damaged);
         }
     }
 
@@ -32,7 +32,7 @@ final class BtfParser {
         ByteBuffer file = ByteBuffer.wrap(elf).order(ByteOrder.LITTLE_ENDIAN);
         try {
             if (file.getInt(0) != 0x464c457f) {
-                throw new IllegalArgumentException("this is no ELF file");
+                throw new IllegalArgumentException("this is not an ELF file");
             }
             int headers = (int) file.getLong(0x28);
             int headerBytes = file.getShort(0x3a);
@@ -45,7 +45,7 @@ final class BtfParser {
                 }
             }
         } catch (IndexOutOfBoundsException damaged) {
-            throw new IllegalArgumentException("the ELF file ends too early", damaged);
+            throw new IllegalArgumentException("the ELF file is truncated", damaged);
         }
         throw new IllegalArgumentException("the object has no BTF: compile it with -g");
     }

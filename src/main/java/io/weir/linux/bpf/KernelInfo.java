@@ -62,12 +62,13 @@ final class KernelInfo {
     /** Returns the raw data of a BTF object in the kernel. */
     static byte[] btf(int descriptor) {
         try (Arena arena = Arena.ofConfined()) {
-            int size = get("reading the size of types", descriptor, 32, arena).get(JAVA_INT, 8);
+            int size =
+                    get("reading the size of BTF data", descriptor, 32, arena).get(JAVA_INT, 8);
             MemorySegment types = arena.allocate(size, 8);
             MemorySegment info = arena.allocate(32, 8);
             info.set(ADDRESS, 0, types);
             info.set(JAVA_INT, 8, size);
-            get("reading types", descriptor, info, arena);
+            get("reading BTF data", descriptor, info, arena);
             return types.toArray(java.lang.foreign.ValueLayout.JAVA_BYTE);
         }
     }

@@ -26,6 +26,6 @@ public record ObjectMap(String name, MemorySegment map) {
 
     /** Returns the loaded map with a new descriptor, which the caller must close. */
     public BpfMap loaded() {
-        return new BpfMap(Libc.duplicate(DESCRIPTOR.check("taking map " + name, map)));
+        return new BpfMap(Libc.duplicate(DESCRIPTOR.check("getting the descriptor of map " + name, map)));
     }
 }

@@ -16,11 +16,11 @@ public record ObjectProgram(String name, MemorySegment program) {
 
     /** Sets whether loading the object also loads this program. */
     public void autoload(boolean wanted) {
-        SET_AUTOLOAD.check("choosing program " + name, program, wanted);
+        SET_AUTOLOAD.check("setting autoload of program " + name, program, wanted);
     }
 
     /** Returns the loaded program with a new descriptor, which the caller must close. */
     public BpfProgram loaded() {
-        return new BpfProgram(Libc.duplicate(DESCRIPTOR.check("taking program " + name, program)));
+        return new BpfProgram(Libc.duplicate(DESCRIPTOR.check("getting the descriptor of program " + name, program)));
     }
 }

@@ -56,7 +56,7 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     /** Creates the clsact qdisc. Returns false if it already exists. */
     public static boolean createClsact(int interfaceIndex) {
         try (Arena arena = Arena.ofConfined()) {
-            String operation = "making clsact on interface " + interfaceIndex;
+            String operation = "creating the clsact qdisc on interface " + interfaceIndex;
             return CREATE.checkExcept(Set.of(Errno.EEXIST), operation, hook(arena, interfaceIndex, BOTH)) == 0;
         }
     }
@@ -113,7 +113,7 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
             MemorySegment options = options(arena);
             // Without clsact, the kernel returns EINVAL.
             Set<Integer> absent = Set.of(Errno.ENOENT, Errno.EINVAL, Errno.ENODEV);
-            int result = QUERY.checkExcept(absent, "looking for " + this, hook(arena), options);
+            int result = QUERY.checkExcept(absent, "querying " + this, hook(arena), options);
             return result < 0 ? OptionalInt.empty() : OptionalInt.of(options.get(JAVA_INT, PROGRAM_ID));
         }
     }

@@ -55,7 +55,7 @@ public final class Xdp {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
             options.set(JAVA_LONG, 0, OPTIONS_BYTES);
-            QUERY.check("asking for XDP on interface " + interfaceIndex, interfaceIndex, 0, options);
+            QUERY.check("querying XDP on interface " + interfaceIndex, interfaceIndex, 0, options);
             int mode = options.get(JAVA_BYTE, ATTACH_MODE);
             return switch (mode) {
                 case 0 -> Optional.empty();

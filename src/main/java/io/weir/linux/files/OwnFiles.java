@@ -232,17 +232,18 @@ public final class OwnFiles {
         Path file = SafePath.resolve(path);
         Entry entry = Entry.of(file).orElseThrow(() -> new NoSuchFileException(path.toString()));
         if (!entry.isFile()) {
-            throw new FileSystemException(path.toString(), null, "it is no regular file");
+            throw new FileSystemException(path.toString(), null, "it is not a regular file");
         }
         SafePath.requireOwner(entry, Trust.OF_THIS_PROCESS);
         if (entry.isOpen(Trust.OF_THIS_PROCESS)) {
-            throw new UntrustedFileException("other users may write to " + file
-                    + ", so weir does not trust it: remove it," + " or forbid that (chmod go-w " + file + ")");
+            throw new UntrustedFileException(
+                    "other users may write to " + file + ", so weir does not trust it: remove it,"
+                            + " or restrict its permissions (chmod go-w " + file + ")");
         }
         try (InputStream stream = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
             byte[] bytes = stream.readNBytes(maxBytes + 1);
             if (bytes.length > maxBytes) {
-                throw new FileSystemException(path.toString(), null, "it is larger than any that weir writes");
+                throw new FileSystemException(path.toString(), null, "it is larger than any file that weir writes");
             }
             return new String(bytes, StandardCharsets.UTF_8);
         }

@@ -83,8 +83,8 @@ final class SafePath {
     static void requireOwner(Entry entry, Trust trust) throws IOException {
         if (!trust.has(entry.user()) && (entry.isLink() || !Trust.isServiceUser(entry.user()))) {
             throw new UntrustedFileException(entry.path() + " belongs to the user " + entry.owner()
-                    + ", who could lead weir to other files by it: remove it or give it to root (chown -h root "
-                    + entry.path() + "), or name another place");
+                    + ", who could use it to redirect weir to other files: remove it or give it to root (chown -h root "
+                    + entry.path() + "), or choose another path");
         }
     }
 
@@ -96,14 +96,15 @@ final class SafePath {
         }
         if (entry.isDirectory() && entry.isOpen(trust) && !entry.isSticky()) {
             throw new UntrustedFileException("other users may write to the directory " + entry.path()
-                    + ", and could lead weir to other files by it: forbid that (chmod go-w " + entry.path()
-                    + "), or name another place");
+                    + ", and could use it to redirect weir to other files: restrict its permissions (chmod go-w "
+                    + entry.path()
+                    + "), or choose another path");
         }
         // In a shared directory, an untrusted user could have created this entry as a hard link to another file.
         if (isShared && entry.isFile() && entry.names() > 1) {
             throw new UntrustedFileException(entry.path()
-                    + " has another name elsewhere, and others may write to its directory: remove it, or name another"
-                    + " place");
+                    + " has another hard link, and others may write to its directory: remove it, or choose another"
+                    + " path");
         }
     }
 }

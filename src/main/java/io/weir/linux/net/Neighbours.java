@@ -102,7 +102,7 @@ public final class Neighbours implements AutoCloseable {
     /** Starts address resolution, as sending a packet would. A permanent, managed or learned entry is reset. */
     public void use(int interfaceIndex, byte[] address) {
         socket.change(
-                "asking a neighbour",
+                "probing a neighbour",
                 RTM_NEWNEIGH,
                 NetlinkMessage.NLM_F_CREATE,
                 entry(interfaceIndex, address, 0, NTF_USE, 0));
@@ -129,7 +129,7 @@ public final class Neighbours implements AutoCloseable {
      * address stays in use during the probe.
      */
     public void confirm(int interfaceIndex, byte[] address, int protocol) {
-        socket.change("asking a neighbour", RTM_NEWNEIGH, 0, entry(interfaceIndex, address, NUD_PROBE, 0, protocol));
+        socket.change("probing a neighbour", RTM_NEWNEIGH, 0, entry(interfaceIndex, address, NUD_PROBE, 0, protocol));
         manage(interfaceIndex, address, protocol); // restore the managed flag, which the state change cleared
     }
 

@@ -57,7 +57,7 @@ public final class NetlinkSocket implements AutoCloseable {
 
     /** Returns the messages in the first datagram of the reply. */
     private List<NetlinkMessage> request(String what, byte[] request) {
-        Libc.send("asking for " + what, socket, request, 0, new byte[0]);
+        Libc.send("querying " + what, socket, request, 0, new byte[0]);
         try (Arena arena = Arena.ofConfined()) {
             return receive(what, arena.allocate(ANSWER_BYTES, 8));
         }
@@ -79,7 +79,7 @@ public final class NetlinkSocket implements AutoCloseable {
      * Sends a dump request, and passes each message to {@code reader}, so that a large reply is never held in memory.
      */
     void forEach(String what, int type, byte[] body, Consumer<NetlinkMessage> reader) {
-        String operation = "asking for " + what;
+        String operation = "querying " + what;
         List<NetlinkMessage> part = request(what, NetlinkMessage.request(type, NetlinkMessage.NLM_F_DUMP, body));
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment buffer = arena.allocate(ANSWER_BYTES, 8);

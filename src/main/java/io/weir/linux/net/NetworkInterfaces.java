@@ -54,7 +54,7 @@ public final class NetworkInterfaces {
     public static Optional<String> name(int index) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment name = arena.allocate(NAME_BYTES);
-            TO_NAME.checkErrno("naming interface " + index, index, name);
+            TO_NAME.checkErrno("getting the name of interface " + index, index, name);
             return Optional.of(name.getString(0));
         } catch (KernelException absent) {
             return Optional.empty();

@@ -105,10 +105,7 @@ public record RateLimitedVeth(int first, int second) {
                 throw withoutIpv6;
             }
         }
-        change(
-                "switching interface " + index + " on",
-                RTM_NEWLINK,
-                new NetlinkBody().numbers(0, index, IFF_UP, IFF_UP));
+        change("bringing up interface " + index, RTM_NEWLINK, new NetlinkBody().numbers(0, index, IFF_UP, IFF_UP));
     }
 
     private static void limitRate(int index, int perSecond, int room) {

@@ -120,7 +120,8 @@ class NodeClientTest {
             send(exchange, "{}");
         });
 
-        assertThatThrownBy(client::ready).hasMessageContaining("is not a Weir node (its response has no readiness)");
+        assertThatThrownBy(client::ready)
+                .hasMessageContaining("is not a Weir node (its response does not report readiness)");
     }
 
     @Test

@@ -89,7 +89,7 @@ class TrustedCertificatesTest {
             assertThat(err.toString())
                     .startsWith(
                             "weir: cannot reach the node at " + node.admin.url() + ": its certificate is not trusted (")
-                    .endsWith("); name its authority with --ca-file\n");
+                    .endsWith("); pass its CA certificate with --ca-file\n");
             services.environment.put("WEIR_CA_FILE", file("ca.pem").toString());
             assertThat(run(ask)).as(err.toString()).isEqualTo(ExitCode.DONE);
             assertThat(run("status", "--url", other.admin.url())).isEqualTo(ExitCode.UNREACHABLE);
@@ -111,7 +111,7 @@ class TrustedCertificatesTest {
                     .isEqualTo(ExitCode.DONE);
             assertThat(run("status", "-c", "node.edn", "--url", other.admin.url()))
                     .isEqualTo(ExitCode.UNREACHABLE);
-            assertThat(err.toString()).contains("it is not the one in the node's file");
+            assertThat(err.toString()).contains("it differs from the certificate in the node's configuration");
         }
     }
 
@@ -144,7 +144,7 @@ class TrustedCertificatesTest {
                     .isEqualTo(ExitCode.UNSUPPORTED);
             assertThat(err.toString())
                     .isEqualTo("weir: the node at " + node.admin.url()
-                            + " refuses: this key is read-only; use the full key\n");
+                            + " refused the request: this key is read-only; use the full key\n");
         }
     }
 }

@@ -45,32 +45,32 @@ class CliTest {
                 "drain a --timeout 30s     | weir: --timeout: '30s' is not a whole number: write digits only, as in 30",
                 "top --interval 0,5        | weir: --interval: '0,5' is not a number: write it as in 0.5",
                 "drain 10.0.0.1:080        | weir: '10.0.0.1:080' is not a valid endpoint: write 10.0.0.1:80 or [2001:db8::1]:80; 'weir status' lists the targets",
-                "run -p 80                 | weir: -p and -t describe a proxy on an interface: name it with -i",
-                "-t 10.0.0.1:80            | weir: -p and -t describe a proxy on an interface: name it with -i",
+                "run -p 80                 | weir: -p and -t need an interface: add -i IFACE",
+                "-t 10.0.0.1:80            | weir: -p and -t need an interface: add -i IFACE",
                 "run -c a.edn -i eth0      | weir: -c and -i cannot be combined: a file names its own interfaces",
                 "run -w -i eth0            | weir: --watch and -i cannot be combined: there is no file to watch",
-                "connections --limit 0     | weir: --limit is 1 or more, not 0",
+                "connections --limit 0     | weir: --limit must be at least 1, not 0",
                 "connections --yes         | weir: --yes requires --delete",
                 "connections --all         | weir: --all requires --delete",
                 "connections --state open  | weir: --state: write established or closing, not 'open'",
                 "connections --target a    | weir: --target: 'a' is not a valid endpoint: write 10.0.0.1:80 or [2001:db8::1]:80",
-                "top --sort size           | weir: --sort is new, active, bytes, packets or target, not 'size'",
-                "top --interval 0          | weir: --interval is 0.1 to 3600 seconds, not 0.0",
+                "top --sort size           | weir: --sort must be new, active, bytes, packets or target, not 'size'",
+                "top --interval 0          | weir: --interval must be from 0.1 to 3600 seconds, not 0.0",
                 "wrong.edn                 | weir: unknown command 'wrong.edn': a configuration is run with 'weir run wrong.edn', and checked with 'weir check wrong.edn'",
                 "status wrong.edn          | weir: 'weir status' takes no 'wrong.edn': name a configuration with -c wrong.edn",
                 "check a.edn b.edn         | weir: one configuration at a time: 'weir check a.edn', then 'weir check b.edn'",
                 "run a.edn b.edn           | weir: one configuration at a time: 'weir run a.edn', then 'weir run b.edn'",
                 "status 10.0.0.1:80        | weir: 'weir status' takes no '10.0.0.1:80': see 'weir status --help'",
-                "drain web 10.0.0.1:80     | weir: the proxy is an option: 'weir drain 10.0.0.1:80 --proxy web'",
-                "drain web 10.0.0.1:any    | weir: the proxy is an option: 'weir drain 10.0.0.1:any --proxy web'",
-                "undrain 10.0.0.1:80 web   | weir: the proxy is an option: 'weir undrain 10.0.0.1:80 --proxy web'",
+                "drain web 10.0.0.1:80     | weir: give the proxy with --proxy: 'weir drain 10.0.0.1:80 --proxy web'",
+                "drain web 10.0.0.1:any    | weir: give the proxy with --proxy: 'weir drain 10.0.0.1:any --proxy web'",
+                "undrain 10.0.0.1:80 web   | weir: give the proxy with --proxy: 'weir undrain 10.0.0.1:80 --proxy web'",
                 "drain --bogus             | weir: unknown option '--bogus': see 'weir drain --help'",
                 "status --bogus=s3cret     | weir: unknown option '--bogus': see 'weir status --help'",
                 "check --url http://a a.edn | weir: --url requires --diff",
                 "check --pin-path /a a.edn | weir: --pin-path requires --diff",
-                "status --pin-path /a --key-file k | weir: --key-file and --pin-path cannot be combined: with --pin-path no node is asked",
-                "status --pin-path /a -c a.edn | weir: one data path at a time: --pin-path /a, or that of -c, /sys/fs/bpf/weir",
-                "detach --pin-path /a -c a.edn | weir: one data path at a time: --pin-path /a, or that of -c, /sys/fs/bpf/weir",
+                "status --pin-path /a --key-file k | weir: --key-file and --pin-path cannot be combined: --pin-path does not use the admin API",
+                "status --pin-path /a -c a.edn | weir: one data path at a time: --pin-path /a, or the pin path in the -c file, /sys/fs/bpf/weir",
+                "detach --pin-path /a -c a.edn | weir: one data path at a time: --pin-path /a, or the pin path in the -c file, /sys/fs/bpf/weir",
                 "reload new.edn            | weir: 'weir reload' takes no 'new.edn': it reloads the file that weir was started with",
                 "detach web                | weir: 'weir detach' takes no 'web': see 'weir detach --help'",
                 "check wrong.edn           | weir: wrong.edn:1: wrong",
@@ -362,7 +362,7 @@ class CliTest {
     @Test
     void the_connections_command_prints_a_note_when_it_reaches_its_limit() {
         assertThat(run("connections", "--limit", "1", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).contains("192.0.2.1:4000").endsWith("the first 1; --limit shows more\n");
+        assertThat(out.toString()).contains("192.0.2.1:4000").endsWith("showing the first 1; --limit shows more\n");
     }
 
     @Test

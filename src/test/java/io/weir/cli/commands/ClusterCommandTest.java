@@ -17,7 +17,7 @@ class ClusterCommandTest extends NodeCommandFixture {
     void a_node_without_a_cluster_explains_how_to_enable_it() {
         assertThat(run("cluster")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
-                .isEqualTo("the node has no cluster: write :cluster {:enabled true} under :settings, and restart it\n");
+                .isEqualTo("clustering is disabled: set :cluster {:enabled true} under :settings, and restart it\n");
         assertThat(run("cluster", "sync")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString()).startsWith("weir: this node is in no cluster: write :cluster {:enabled true}");
         assertThat(run("cluster", "stauts")).isEqualTo(ExitCode.USAGE);
@@ -32,8 +32,8 @@ class ClusterCommandTest extends NodeCommandFixture {
         assertThat(out.toString().lines())
                 .contains(
                         "lb-1 at 10.0.0.1:7946, 3 alive in the cluster",
-                        "insecure: whoever reaches the port can join; write a :keyring-file",
-                        "links without forward secrecy: to lb-3; upgrade them, then write :require-forward-secrecy true",
+                        "insecure: anyone who can reach the cluster port can join; set :keyring-file",
+                        "links without forward secrecy: to lb-3; upgrade them, then set :require-forward-secrecy true",
                         "own, unprotected         3",
                         "of lb-2, replicated     40",
                         "taken over               5",

@@ -23,7 +23,7 @@ class ConnectionsCommandTest extends NodeCommandFixture {
         assertThat(out.toString())
                 .containsPattern("^PROTO +CLIENT +PROXY +TARGET +STATE +AGE s +IDLE s +TO +FROM\\n"
                         + "(tcp +198\\.51\\.10\\S+:40000 +web +10.0.0.1:8080 +established +2 +1 +100 +200\\n){2}"
-                        + "the first 2; --limit shows more\\n$");
+                        + "showing the first 2; --limit shows more\\n$");
         assertThat(run("connections", "--client", "203.0.113.0/24")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines()).hasSize(1);
     }
@@ -88,12 +88,12 @@ class ConnectionsCommandTest extends NodeCommandFixture {
     @CsvSource(
             delimiter = '|',
             value = {
-                "--proxy web              | 2 | nothing was ended: 30 connections would end, but there is no terminal to confirm on; --yes ends them without a question",
-                "--yes                    | 2 | choose connections, such as with --target, or end every one with --all",
+                "--proxy web              | 2 | nothing was ended: 30 connections would end, but there is no terminal to confirm on; --yes ends them without confirmation",
+                "--yes                    | 2 | select connections with a filter such as --target, or end all of them with --all",
                 "--all --proxy web --yes  | 2 | --all ends every connection: remove either --all or the filter options",
                 "--proxy wbe --yes        | 1 | there is no proxy 'wbe'; the nearest known one is web",
                 "--proxy web --limit 2    | 2 | --limit and --delete cannot be combined: all matching connections are ended",
-                "--all --yes --pin-path / | 2 | --pin-path and --delete cannot be combined: only a node ends connections",
+                "--all --yes --pin-path / | 2 | --pin-path and --delete cannot be combined: only a running node can end connections",
             })
     void the_delete_option_ends_no_connections_if_options_are_invalid_or_there_is_no_terminal(
             String options, int exitCode, String line) {

@@ -30,7 +30,7 @@ class NodeCommandsTest extends NodeCommandFixture {
 
         assertThat(out.toString()).contains("TARGET       ACTIVE  CONNECTIONS");
         assertThat(err.toString())
-                .startsWith("weir: no node answers; showing the data path under /sys/fs/bpf/weir instead (")
+                .startsWith("weir: no node responds; showing the data path under /sys/fs/bpf/weir instead (")
                 .contains("connection refused")
                 .hasLineCount(1);
     }
@@ -113,7 +113,7 @@ class NodeCommandsTest extends NodeCommandFixture {
             quoteCharacter = '"',
             value = {
                 "drain 10.0.0.9:http | 2 | '10.0.0.9:http' is not a valid endpoint: write 10.0.0.1:80 or [2001:db8::1]:80; 'weir status' lists the targets",
-                "drain 10.0.0.1:8080 --timeout 0 | 2 | --timeout is 1 to 3600 seconds, not 0",
+                "drain 10.0.0.1:8080 --timeout 0 | 2 | --timeout must be from 1 to 3600 seconds, not 0",
                 "drain | 2 | Missing required parameter: 'TARGET': see 'weir drain --help'",
                 "drain 10.0.0.1:8081 | 1 | no proxy has the target 10.0.0.1:8081; the nearest known one is 10.0.0.1:8080",
                 "drain 10.0.0.1:8080 --proxy wbe | 1 | there is no proxy 'wbe'; the nearest known one is web",
@@ -123,10 +123,10 @@ class NodeCommandsTest extends NodeCommandFixture {
                 "health wbe | 1 | there is no proxy 'wbe'; the nearest known one is web",
                 "health web 10.0.0.1:8081 | 1 | proxy 'web' has no target 10.0.0.1:8081; the nearest known one is 10.0.0.1:8080",
                 "health 10.0.0.1:8080 | 2 | the proxy comes first: 'weir health PROXY 10.0.0.1:8080'",
-                "health web --check | 2 | --check is for one target: name its proxy and its address",
+                "health web --check | 2 | --check needs a single target: give its proxy and its address",
                 "health web 10.0.0.1:8080 --path /up | 2 | --path requires --check",
                 "health web 127.0.0.1:1 --check --type http | 1 | proxy 'web' has no target 127.0.0.1:1; the nearest known one is 10.0.0.1:8080",
-                "health web 10.0.0.1:8080 --force ill | 2 | --force is healthy, unhealthy or auto, not 'ill'",
+                "health web 10.0.0.1:8080 --force ill | 2 | --force must be healthy, unhealthy or auto, not 'ill'",
             })
     void invalid_requests_print_a_helpful_error(String arguments, int exitCode, String line) {
         assertThat(run(arguments.split(" "))).isEqualTo(exitCode);
@@ -142,8 +142,9 @@ class NodeCommandsTest extends NodeCommandFixture {
             services.environment.put("WEIR_URL", guarded.admin.url());
             assertThat(run("status")).isEqualTo(ExitCode.UNSUPPORTED);
             assertThat(err.toString())
-                    .isEqualTo("weir: the node at " + guarded.admin.url()
-                            + " wants a key: name its file with --key-file, or its configuration with -c\n");
+                    .isEqualTo(
+                            "weir: the node at " + guarded.admin.url()
+                                    + " requires an API key: pass the key file with --key-file, or the node's configuration with -c\n");
             assertThat(run("ready")).isEqualTo(ExitCode.DONE);
 
             assertThat(run("status", "--key-file", file.toString())).isEqualTo(ExitCode.DONE);

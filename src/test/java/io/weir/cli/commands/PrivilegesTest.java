@@ -22,9 +22,9 @@ class PrivilegesTest {
                 "1000 | 0000000000000000 | 000001ffffffffff | CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing: run it with sudo",
                 "1000 | 0000004000001000 | 000001ffffffffff | CAP_BPF missing: run it with sudo",
                 "999  | 0000008000001000 | 000001ffffffffff | CAP_PERFMON missing: run it with sudo",
-                "0    | 00000000a80425fb | 00000000a80425fb | CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, which not even root has here",
-                "0    | 00000000a80435fb | 00000000a80435fb | CAP_BPF and CAP_PERFMON missing, which not even root has here",
-                "1000 | 0000000000000000 | 00000000a80435fb | CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, which not even root has here",
+                "0    | 00000000a80425fb | 00000000a80425fb | CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, even for root",
+                "0    | 00000000a80435fb | 00000000a80435fb | CAP_BPF and CAP_PERFMON missing, even for root",
+                "1000 | 0000000000000000 | 00000000a80435fb | CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, even for root",
                 "0    | 0000000000000000 | 000001ffffffffff | CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, which this root process has dropped"
             })
     void the_error_names_missing_capabilities_and_suggests_sudo_only_if_it_helps(
@@ -46,11 +46,12 @@ class PrivilegesTest {
     void a_command_can_require_additional_capabilities() {
         List<String> status = status("999", "000000c000001000", ALL);
         assertThat(Privileges.missing(status, Capability.CAP_SYS_ADMIN))
-                .hasValue("CAP_SYS_ADMIN missing: run it with sudo, or let the unit give it to the user"
+                .hasValue("CAP_SYS_ADMIN missing: run it with sudo, or grant it in the systemd unit"
                         + " (AmbientCapabilities=)");
         assertThat(Privileges.missing(status("0", CONTAINER, CONTAINER), Capability.CAP_SYS_ADMIN))
                 .hasValueSatisfying(problem -> assertThat(problem)
-                        .startsWith("CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON and CAP_SYS_ADMIN missing, which not"));
+                        .startsWith(
+                                "CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON and CAP_SYS_ADMIN missing, even for root"));
         assertThat(Privileges.missing(status("0", NONE, ALL))).isPresent();
     }
 

@@ -56,10 +56,10 @@ class SetupCommandTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             192.0.2.300;192.0.2.80;53;udp;10.0.0.1;;y              | 192.0.2.300
-            ;192.0.2.80;53;udp;10.0.0.1;;y                         | this needs an answer
+            ;192.0.2.80;53;udp;10.0.0.1;;y                         | a value is required
             192.0.2.80;70000;53;udp;10.0.0.1;;y                    | 70000
             192.0.2.80;53;sctp;UDP;10.0.0.1;;y                     | neither tcp nor udp
-            192.0.2.80;53;tcp udp;udp;10.0.0.1;;y                  | name only one
+            192.0.2.80;53;tcp udp;udp;10.0.0.1;;y                  | give only one value
             192.0.2.80;53;udp;10.0.0.1:dns;10.0.0.1;;y             | 10.0.0.1:dns
             192.0.2.80;53;udp;192.0.2.80;;10.0.0.1;y               | is a VIP and a backend
             2001:db8::80;53;udp;10.0.0.1;;;192.0.2.80;y            | need a backend with an IPv6 address
@@ -153,7 +153,7 @@ class SetupCommandTest {
     void nothing_is_written_without_confirmation() {
         services.answer = Optional.of("n");
         assertThat(setup()).isZero();
-        assertThat(services.asked).isEqualTo("Write this? [y/N] ");
+        assertThat(services.asked).isEqualTo("Write these files? [y/N] ");
         assertThat(services.written).isEmpty();
         services.answer = Optional.empty();
         assertThat(setup()).isEqualTo(ExitCode.USAGE);
@@ -218,7 +218,7 @@ class SetupCommandTest {
     @Test
     void the_gateway_option_requires_the_peer_option() {
         assertThat(setup("--yes", "--gateway", "10.0.0.254")).isEqualTo(ExitCode.USAGE);
-        assertThat(err.toString()).contains("--gateway is for a pair", "--peer");
+        assertThat(err.toString()).contains("--gateway is only for a pair", "--peer");
     }
 
     @Test

@@ -19,7 +19,7 @@ class DemoLockTest {
         try (DemoLock _ = DemoLock.acquire(file)) {
             assertThatThrownBy(() -> DemoLock.acquire(file))
                     .isInstanceOf(DemoFailure.class)
-                    .hasMessage("another demo is running: wait for its end");
+                    .hasMessage("another demo is running: wait until it ends");
         }
     }
 }

@@ -45,7 +45,7 @@ class DemoTrafficTest {
                     out -> out.write("HTTP/1.1 200 OK\r\n\r\nweb-1 10.9.9.9 1\n".getBytes(StandardCharsets.US_ASCII)));
             assertThatThrownBy(() -> client(server).http(1))
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("the server says 'web-1 10.9.9.9 1', but the VIP is 127.0.0.1");
+                    .hasMessageContaining("the server replied 'web-1 10.9.9.9 1', but the VIP is 127.0.0.1");
             answering.join();
         }
     }

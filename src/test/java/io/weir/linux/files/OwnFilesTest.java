@@ -166,10 +166,10 @@ class OwnFilesTest {
     void oversized_and_world_writable_files_are_not_read() throws IOException {
         Path file = Files.writeString(root.resolve("record"), "12345");
         assertThat(OwnFiles.read(file, 5)).isEqualTo("12345");
-        assertThatThrownBy(() -> OwnFiles.read(file, 4)).hasMessageContaining("larger than any that weir writes");
+        assertThatThrownBy(() -> OwnFiles.read(file, 4)).hasMessageContaining("larger than any file that weir writes");
         set("rw-rw-rw-", file);
         assertThatThrownBy(() -> OwnFiles.read(file, 5)).hasMessageStartingWith("other users may write to ");
-        assertThatThrownBy(() -> OwnFiles.read(root, 5)).hasMessageContaining("no regular file");
+        assertThatThrownBy(() -> OwnFiles.read(root, 5)).hasMessageContaining("not a regular file");
         assertThatThrownBy(() -> OwnFiles.read(root.resolve("none"), 5)).isInstanceOf(NoSuchFileException.class);
     }
 }

@@ -79,7 +79,7 @@ class SafePathTest {
         assertThat(SafePath.resolve(open.resolve("file"))).isEqualTo(open.resolve("file"));
         Path other = Files.createFile(root.resolve("other"));
         Files.createLink(open.resolve("file"), other);
-        assertThatThrownBy(() -> SafePath.resolve(open.resolve("file"))).hasMessageContaining("has another name");
+        assertThatThrownBy(() -> SafePath.resolve(open.resolve("file"))).hasMessageContaining("has another hard link");
     }
 
     @Test
