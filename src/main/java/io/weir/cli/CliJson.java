@@ -54,7 +54,7 @@ public final class CliJson {
                 parser.skipChildren();
             }
             return Optional.empty();
-        } catch (IOException foreign) {
+        } catch (IOException notJson) {
             return Optional.empty(); // the caller reports invalid JSON when it parses the whole text
         }
     }

@@ -41,7 +41,7 @@ public final class LogLines extends LayoutBase<ILoggingEvent> {
     }
 
     /** Formats a fatal error message. If stderr is the systemd journal, adds the syslog priority of errors. */
-    public static String ofProblem(String problem) {
+    public static String formatProblem(String problem) {
         return JOURNAL ? withPriority(Level.ERROR, problem) : problem;
     }
 

@@ -110,14 +110,14 @@ public final class FileChanges implements AutoCloseable {
     /**
      * Waits for changes, and returns all that have arrived. Keeps waiting while the watched file is being written.
      *
-     * @param again true to return as soon as no write is in progress, even if nothing has changed
+     * @param isRetry true to return as soon as no write is in progress, even if nothing has changed
      * @return the changed directory entries; empty after {@link #close}
      */
-    public Optional<Set<DirectoryEntry>> await(boolean again) {
+    public Optional<Set<DirectoryEntry>> await(boolean isRetry) {
         Set<DirectoryEntry> entries = new HashSet<>();
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment buffer = arena.allocate(BUFFER, 8);
-            while ((entries.isEmpty() && !again) || writing || poll.hasInput()) {
+            while ((entries.isEmpty() && !isRetry) || writing || poll.hasInput()) {
                 if (!poll.awaitInput()) {
                     return Optional.empty();
                 }

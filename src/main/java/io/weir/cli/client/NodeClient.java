@@ -45,7 +45,7 @@ public final class NodeClient {
     static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
     /** The response timeout. A request may have to wait for a health check, so this exceeds the longest check. */
-    static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(75);
+    static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(75);
 
     private static final int PREFIX_BYTES = 256;
 
@@ -79,7 +79,7 @@ public final class NodeClient {
     }
 
     /** Sends a GET without waiting for the response, so that requests can overlap. */
-    public Pending ask(String path) {
+    public Pending getAsync(String path) {
         return new Pending(API + path);
     }
 
@@ -94,8 +94,8 @@ public final class NodeClient {
             response.whenComplete((_, _) -> prefix.complete(new byte[0]));
         }
 
-        public JsonNode answer() {
-            return NodeClient.this.answer(response());
+        public JsonNode json() {
+            return NodeClient.this.json(response());
         }
 
         /**
@@ -119,7 +119,7 @@ public final class NodeClient {
     /** Sends a GET request. Returns empty if the node answers 404. */
     public Optional<JsonNode> find(String path) {
         Response response = send("GET", API + path, Optional.empty());
-        return response.status() == 404 ? Optional.empty() : Optional.of(answer(response));
+        return response.status() == 404 ? Optional.empty() : Optional.of(json(response));
     }
 
     public JsonNode post(String path) {
@@ -145,7 +145,7 @@ public final class NodeClient {
 
     private Optional<JsonNode> unless(String code, Response response) {
         boolean isExpected = response.status() >= 400 && error(response).code().equals(code);
-        return isExpected ? Optional.empty() : Optional.of(answer(response));
+        return isExpected ? Optional.empty() : Optional.of(json(response));
     }
 
     public JsonNode put(String path) {
@@ -186,7 +186,7 @@ public final class NodeClient {
                     }
                 }
                 return false;
-            } catch (IOException cutOff) {
+            } catch (IOException disconnected) {
                 return false;
             } finally {
                 http.disconnect();
@@ -201,10 +201,10 @@ public final class NodeClient {
     }
 
     private JsonNode call(String method, String path, Optional<Map<String, ?>> body) {
-        return answer(send(method, API + path, body));
+        return json(send(method, API + path, body));
     }
 
-    private JsonNode answer(Response response) {
+    private JsonNode json(Response response) {
         if (response.status() >= 400) {
             throw refusal(response);
         }
@@ -276,13 +276,13 @@ public final class NodeClient {
             }
             int status = http.getResponseCode();
             try (InputStream in = status < 400 ? http.getInputStream() : http.getErrorStream()) {
-                ByteArrayOutputStream answer = new ByteArrayOutputStream();
+                ByteArrayOutputStream received = new ByteArrayOutputStream();
                 if (in != null) {
-                    answer.write(in.readNBytes(PREFIX_BYTES));
-                    prefix.accept(answer.toByteArray());
-                    in.transferTo(answer);
+                    received.write(in.readNBytes(PREFIX_BYTES));
+                    prefix.accept(received.toByteArray());
+                    in.transferTo(received);
                 }
-                return new Response(status, answer.toByteArray());
+                return new Response(status, received.toByteArray());
             }
         } catch (IOException failed) {
             throw Unreachable.failure(address, failed);
@@ -293,8 +293,8 @@ public final class NodeClient {
         try {
             http.connect();
             return http;
-        } catch (SocketTimeoutException silent) {
-            throw new Unreachable.ConnectTimeoutException(silent);
+        } catch (SocketTimeoutException timedOut) {
+            throw new Unreachable.ConnectTimeoutException(timedOut);
         }
     }
 
@@ -307,7 +307,7 @@ public final class NodeClient {
         http.setRequestMethod(method);
         http.setInstanceFollowRedirects(false);
         http.setConnectTimeout((int) CONNECT_TIMEOUT.toMillis());
-        http.setReadTimeout((int) ANSWER_TIMEOUT.toMillis());
+        http.setReadTimeout((int) RESPONSE_TIMEOUT.toMillis());
         address.key().ifPresent(key -> http.setRequestProperty("X-API-Key", key));
         if (!method.equals("GET")) {
             http.setDoOutput(true);
@@ -330,9 +330,9 @@ public final class NodeClient {
             return MissingNode.getInstance(); // HttpURLConnection discards the body of a 401 in streaming mode
         }
         try {
-            JsonNode answer = CliJson.read(response.body());
-            if (answer.isContainerNode()) {
-                return answer;
+            JsonNode json = CliJson.read(response.body());
+            if (json.isContainerNode()) {
+                return json;
             }
         } catch (IOException notJson) {
             // Fall through to the exception below.

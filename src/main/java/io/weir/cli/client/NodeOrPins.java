@@ -54,12 +54,15 @@ public final class NodeOrPins {
     /**
      * Reads from a node's admin API, or falls back to reading the pinned BPF maps directly.
      *
-     * @param ofNode reads from the admin API
-     * @param ofPins reads the maps under a pin path; used with {@code --pin-path}, or if no node responds
+     * @param fromNode reads from the admin API
+     * @param fromPins reads the maps under a pin path; used with {@code --pin-path}, or if no node responds
      * @param note receives the reason for a fallback, and errors in the configuration file
      */
     public <T> T read(
-            CommandServices services, Function<NodeClient, T> ofNode, Function<Path, T> ofPins, Consumer<String> note) {
+            CommandServices services,
+            Function<NodeClient, T> fromNode,
+            Function<Path, T> fromPins,
+            Consumer<String> note) {
         if (pins != null) {
             if (!node.given().isEmpty()) {
                 throw CommandFailure.usage(node.given().getFirst()
@@ -68,29 +71,30 @@ public final class NodeOrPins {
             if (!checksFile) {
                 PinOptions.requireSame(pins, node.givenConfig(), services, note);
             }
-            return ofPins.apply(pins);
+            return fromPins.apply(pins);
         }
         NodeAddress address = NodeAddress.of(node, services, note);
         try {
-            return ofNode.apply(new NodeClient(address));
+            return fromNode.apply(new NodeClient(address));
         } catch (CommandFailure failed) {
             if (failed.exitCode() != ExitCode.UNREACHABLE || address.isExplicit()) {
                 throw failed;
             }
-            return readPins(address.pinPath().orElse(Settings.DEFAULT.pinPath()), failed, ofPins, note);
+            return readPins(address.pinPath().orElse(Settings.DEFAULT.pinPath()), failed, fromPins, note);
         }
     }
 
-    private static <T> T readPins(Path path, CommandFailure failed, Function<Path, T> ofPins, Consumer<String> note) {
+    private static <T> T readPins(Path path, CommandFailure failed, Function<Path, T> fromPins, Consumer<String> note) {
         try {
-            T read = ofPins.apply(path);
+            T read = fromPins.apply(path);
             note.accept(
                     "no node responds; showing the data path under " + path + " instead (" + failed.getMessage() + ")");
             return read;
-        } catch (CommandFailure neither) {
-            throw neither.exitCode() == ExitCode.UNREACHABLE
-                    ? new CommandFailure(ExitCode.UNREACHABLE, failed.getMessage() + "; and " + neither.getMessage())
-                    : neither;
+        } catch (CommandFailure pinsFailure) {
+            throw pinsFailure.exitCode() == ExitCode.UNREACHABLE
+                    ? new CommandFailure(
+                            ExitCode.UNREACHABLE, failed.getMessage() + "; and " + pinsFailure.getMessage())
+                    : pinsFailure;
         }
     }
 }

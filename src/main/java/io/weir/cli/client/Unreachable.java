@@ -36,7 +36,7 @@ final class Unreachable {
             case ConnectTimeoutException _ ->
                 "no response within " + NodeClient.CONNECT_TIMEOUT.toSeconds() + " s; is the host up?";
             case SocketTimeoutException _ ->
-                "it accepted the connection, but did not respond within " + NodeClient.ANSWER_TIMEOUT.toSeconds()
+                "it accepted the connection, but did not respond within " + NodeClient.RESPONSE_TIMEOUT.toSeconds()
                         + " s";
             case UnknownHostException _ -> "its host name does not resolve";
             case ConnectException _ ->

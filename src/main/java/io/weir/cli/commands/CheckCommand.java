@@ -55,7 +55,7 @@ final class CheckCommand extends PrintingCommand {
         configuration.requireUsableFiles();
         Desired desired = configuration.desired();
         boolean json = isJson();
-        List<String> stoppers = services().stopsService(config, desired);
+        List<String> startErrors = services().stopsService(config, desired);
         if (!json) {
             // Keep the words "no proxy" in this output. The package's postinst script looks for them, so that it does
             // not start an unconfigured service on a host that has IP forwarding enabled.
@@ -71,7 +71,7 @@ final class CheckCommand extends PrintingCommand {
                     .refusedByReload(config)
                     .forEach(line -> out().println("warning: 'weir reload' would refuse it: " + line));
             services().missingOnHost(desired).stream()
-                    .filter(line -> !stoppers.contains(line))
+                    .filter(line -> !startErrors.contains(line))
                     .forEach(line -> out().println("warning: on this host: " + line));
             ConfigurationSummary.warnings(desired).forEach(line -> out().println("warning: " + line));
             configuration.notes().forEach(line -> out().println("note: " + line));
@@ -79,10 +79,10 @@ final class CheckCommand extends PrintingCommand {
         if (diff) {
             ChangesPage.print(changes(desired), out(), json);
         }
-        if (!stoppers.isEmpty()) {
+        if (!startErrors.isEmpty()) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    stoppers.stream()
+                    startErrors.stream()
                             .map(line -> "the service would not start: " + line)
                             .toList());
         }

@@ -114,11 +114,11 @@ public final class Cli {
     }
 
     public Map<String, String> manualPages() {
-        return new ManualPages(commandLine(false)).pages();
+        return new ManualPages(commandLine(false, commands())).pages();
     }
 
     public String bashCompletion() {
-        return AutoComplete.bash("weir", commandLine(false))
+        return AutoComplete.bash("weir", commandLine(false, commands()))
                 .replaceFirst("^#!.*\n", ""); // the script is sourced, not executed
     }
 
@@ -147,10 +147,6 @@ public final class Cli {
         return list.toString();
     }
 
-    private CommandLine commandLine(boolean verbose) {
-        return commandLine(verbose, commands());
-    }
-
     private CommandLine commandLine(boolean verbose, Map<String, Supplier<Object>> commands) {
         CommandLine line = new CommandLine(new WeirCommand(services));
         commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
@@ -167,7 +163,7 @@ public final class Cli {
             printProblem(UsageProblem.of(exception, errors(commandLine(false, commands), arguments)));
             return ExitCode.USAGE;
         });
-        line.setExecutionExceptionHandler((exception, ignored, ignoredToo) -> failed(exception, verbose));
+        line.setExecutionExceptionHandler((exception, ignored, ignoredToo) -> reportFailure(exception, verbose));
         return line;
     }
 
@@ -196,10 +192,10 @@ public final class Cli {
     }
 
     /** Collects all errors of a command line, because picocli throws only the first one. */
-    private static Stream<Exception> errors(CommandLine again, String... arguments) {
-        collectErrors(again);
+    private static Stream<Exception> errors(CommandLine lenientParser, String... arguments) {
+        collectErrors(lenientParser);
         return Stream.iterate(
-                        again.parseArgs(arguments),
+                        lenientParser.parseArgs(arguments),
                         Objects::nonNull,
                         result -> result.hasSubcommand() ? result.subcommand() : null)
                 .flatMap(result -> result.errors().stream());
@@ -210,7 +206,7 @@ public final class Cli {
         line.getSubcommands().values().forEach(Cli::collectErrors);
     }
 
-    private int failed(Exception exception, boolean verbose) {
+    private int reportFailure(Exception exception, boolean verbose) {
         if (verbose) {
             exception.printStackTrace(ControlCharacters.escaping(err));
         }
@@ -223,7 +219,7 @@ public final class Cli {
     }
 
     private void printProblem(String problem) {
-        err.println(LogLines.ofProblem("weir: " + ControlCharacters.replaceInLines(problem)));
+        err.println(LogLines.formatProblem("weir: " + ControlCharacters.replaceInLines(problem)));
         err.flush();
     }
 

@@ -42,7 +42,7 @@ final class ClusterCommand extends NodeCommand {
             arity = "0..1",
             paramLabel = "ACTION",
             description = "status (default), nodes, sync, diff, invite or forget")
-    private String what = ACTIONS.getFirst();
+    private String action = ACTIONS.getFirst();
 
     @Parameters(index = "1", arity = "0..1", paramLabel = "NODE", description = "With forget: the node's name or id")
     private String peer = "";
@@ -50,18 +50,18 @@ final class ClusterCommand extends NodeCommand {
     @Override
     void validateOptions() {
         refuseIf(
-                !ACTIONS.contains(what),
-                "'weir cluster' takes status, nodes, sync, diff, invite or forget, not '" + what + "'");
+                !ACTIONS.contains(action),
+                "'weir cluster' takes status, nodes, sync, diff, invite or forget, not '" + action + "'");
         refuseIf(
-                what.equals("forget") == peer.isEmpty(),
+                action.equals("forget") == peer.isEmpty(),
                 peer.isEmpty()
                         ? "name the node to forget; 'weir cluster nodes' lists them"
-                        : "'weir cluster " + what + "' takes no argument, but got '" + peer + "'");
+                        : "'weir cluster " + action + "' takes no argument, but got '" + peer + "'");
     }
 
     @Override
     int call(NodeClient node) {
-        return switch (what) {
+        return switch (action) {
             case "nodes" -> nodes(node);
             case "sync" -> showMessage(node.post("cluster/sync"));
             case "diff" -> diff(node);

@@ -54,7 +54,7 @@ final class ConnectionOptions {
     }
 
     /** Builds a filter for reading the flow table directly. Rejects --proxy, because the table has no proxy names. */
-    Predicate<Flow> ofPinned() {
+    Predicate<Flow> pinnedFlowFilter() {
         if (proxy != null) {
             throw new CommandFailure(
                     ExitCode.UNREACHABLE,
@@ -96,8 +96,8 @@ final class ConnectionOptions {
     private static <T> Optional<T> parsed(String option, @Nullable String text, Function<String, T> parser) {
         try {
             return Optional.ofNullable(text).map(parser);
-        } catch (IllegalArgumentException none) {
-            throw new CommandFailure(ExitCode.USAGE, option + ": " + none.getMessage(), none);
+        } catch (IllegalArgumentException invalid) {
+            throw new CommandFailure(ExitCode.USAGE, option + ": " + invalid.getMessage(), invalid);
         }
     }
 

@@ -28,22 +28,24 @@ final class ConnectionRows {
      * @param query the filter, as query parameters
      */
     static void print(NodeClient node, Map<String, Optional<String>> query, int limit, ConnectionPrinter printer) {
-        Optional<NodeClient.Pending> coming = Optional.of(ask(node, query, Optional.empty(), limit));
+        Optional<NodeClient.Pending> nextPage = Optional.of(requestPage(node, query, Optional.empty(), limit));
         boolean wanted = true;
-        while (wanted && coming.isPresent()) {
-            NodeClient.Pending page = coming.get();
+        while (wanted && nextPage.isPresent()) {
+            NodeClient.Pending page = nextPage.get();
             long left = limit - printer.printed() - PAGE_SIZE; // assume a full page, as only the last one is shorter
-            coming = page.peek("next").filter(_ -> left > 0).map(next -> ask(node, query, Optional.of(next), left));
-            wanted = printer.print(page.answer().path("connections"));
+            nextPage = page.peek("next")
+                    .filter(_ -> left > 0)
+                    .map(next -> requestPage(node, query, Optional.of(next), left));
+            wanted = printer.print(page.json().path("connections"));
         }
     }
 
-    private static NodeClient.Pending ask(
+    private static NodeClient.Pending requestPage(
             NodeClient node, Map<String, Optional<String>> query, Optional<String> after, long left) {
         Map<String, Optional<String>> page = new LinkedHashMap<>(query);
         page.put("limit", Optional.of(Long.toString(Math.min(PAGE_SIZE, left))));
         page.put("after", after);
-        return node.ask(NodeClient.path("connections", page));
+        return node.getAsync(NodeClient.path("connections", page));
     }
 
     /**

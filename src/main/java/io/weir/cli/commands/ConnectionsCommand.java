@@ -48,7 +48,7 @@ final class ConnectionsCommand extends PrintingCommand {
     private static final int PREVIEW = 10;
 
     @Mixin
-    private final ConnectionOptions wanted = new ConnectionOptions();
+    private final ConnectionOptions filters = new ConnectionOptions();
 
     @Option(
             names = "--limit",
@@ -94,7 +94,7 @@ final class ConnectionsCommand extends PrintingCommand {
     }
 
     private int delete() {
-        Map<String, Optional<String>> query = wanted.query();
+        Map<String, Optional<String>> query = filters.query();
         boolean isFiltered = query.values().stream().anyMatch(Optional::isPresent);
         refuseIf(isFiltered && all, "--all ends every connection: remove either --all or the filter options");
         refuseIf(
@@ -146,32 +146,34 @@ final class ConnectionsCommand extends PrintingCommand {
     }
 
     private int listFailed() {
-        Map<String, Optional<String>> query = wanted.query();
-        query.put("limit", Optional.ofNullable(limit).map(most -> String.valueOf(Math.min(most, DEFAULT_LIMIT))));
+        Map<String, Optional<String>> query = filters.query();
+        query.put(
+                "limit",
+                Optional.ofNullable(limit).map(requested -> String.valueOf(Math.min(requested, DEFAULT_LIMIT))));
         JsonNode answer = source.read(
                 services(),
-                node -> noted(node).get(NodeClient.path("connections/failed", query)),
+                node -> noteIfBackup(node).get(NodeClient.path("connections/failed", query)),
                 needsNode("only a running node can list failed connections"),
                 this::note);
         show(answer, FailuresView.class, failures -> FailureRows.print(failures, out()));
         return ExitCode.DONE;
     }
 
-    private NodeClient noted(NodeClient node) {
+    private NodeClient noteIfBackup(NodeClient node) {
         BackupNote.of(node).ifPresent(this::note);
         return node;
     }
 
     private int list(int limit) {
-        var query = wanted.query();
+        var query = filters.query();
         ConnectionPrinter printer = new ConnectionPrinter(out(), isJson());
         long printed = source.read(
                 services(),
-                node -> print(printer, () -> ConnectionRows.print(noted(node), query, limit, printer)),
+                node -> print(printer, () -> ConnectionRows.print(noteIfBackup(node), query, limit, printer)),
                 path -> print(
                         printer,
                         () -> ConnectionRows.print(
-                                services().pinned(path)::connections, wanted.ofPinned(), limit, printer)),
+                                services().pinned(path)::connections, filters.pinnedFlowFilter(), limit, printer)),
                 this::note);
         if (!isJson() && printed == limit) {
             out().println("showing the first " + limit + "; --limit shows more");

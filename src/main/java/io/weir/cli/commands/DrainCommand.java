@@ -82,18 +82,20 @@ final class DrainCommand extends NodeCommand {
         if (timeout != null) {
             request.put("timeout-ms", timeout * 1000L);
         }
-        JsonNode begun = wait || ifNeeded
-                ? node.postUnlessDone("drains", request).map(this::ofProxy).orElseGet(() -> drains(node))
-                : ofProxy(node.post("drains", request));
+        JsonNode started = wait || ifNeeded
+                ? node.postUnlessDone("drains", request)
+                        .map(this::filterByProxy)
+                        .orElseGet(() -> drains(node))
+                : filterByProxy(node.post("drains", request));
         if (!wait) {
-            print(begun);
+            print(started);
             return ExitCode.DONE;
         }
         if (!isJson()) {
             out().println(target + " gets no new connections; "
-                    + DrainRows.remaining(ViewReader.list(begun, DrainView.class)));
+                    + DrainRows.remaining(ViewReader.list(started, DrainView.class)));
         }
-        JsonNode ended = await(node, begun);
+        JsonNode ended = await(node, started);
         print(ended);
         return states(ended).allMatch(state -> state == DrainStatus.State.COMPLETED) ? ExitCode.DONE : ExitCode.FAILED;
     }
@@ -110,16 +112,16 @@ final class DrainCommand extends NodeCommand {
      * Keeps only the drains of the given proxy. The API lists the target's drains in all proxies, including drains that
      * other callers started.
      */
-    private JsonNode ofProxy(JsonNode drains) {
+    private JsonNode filterByProxy(JsonNode drains) {
         return ViewReader.filter(
                 drains,
                 DrainView.class,
                 drain -> proxy == null || drain.proxyName().equals(proxy));
     }
 
-    private JsonNode await(NodeClient node, JsonNode begun) {
-        JsonNode now = begun;
-        long answered = System.nanoTime();
+    private JsonNode await(NodeClient node, JsonNode started) {
+        JsonNode now = started;
+        long lastResponseNanos = System.nanoTime();
         while (states(now).anyMatch(state -> state == DrainStatus.State.DRAINING)) {
             try {
                 Thread.sleep(POLL_INTERVAL);
@@ -129,10 +131,10 @@ final class DrainCommand extends NodeCommand {
             }
             try {
                 now = drains(node);
-                answered = System.nanoTime();
+                lastResponseNanos = System.nanoTime();
             } catch (CommandFailure failed) {
                 if (failed.exitCode() != ExitCode.UNREACHABLE
-                        || System.nanoTime() - answered > RESTART_TIMEOUT.toNanos()) {
+                        || System.nanoTime() - lastResponseNanos > RESTART_TIMEOUT.toNanos()) {
                     throw failed;
                 }
             }
@@ -142,7 +144,7 @@ final class DrainCommand extends NodeCommand {
 
     private JsonNode drains(NodeClient node) {
         return node.find(NodeClient.path("drains", target))
-                .map(this::ofProxy)
+                .map(this::filterByProxy)
                 .filter(drains -> !drains.isEmpty())
                 .orElseThrow(() -> new CommandFailure(
                         ExitCode.FAILED, "the drain of " + target + " was cancelled before it completed"));

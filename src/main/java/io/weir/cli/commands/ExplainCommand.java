@@ -44,7 +44,7 @@ final class ExplainCommand extends NodeCommand {
 
     @Override
     int call(NodeClient node) {
-        JsonNode answer = node.get(NodeClient.path(
+        JsonNode response = node.get(NodeClient.path(
                 "explain",
                 Map.of(
                         "client",
@@ -55,7 +55,7 @@ final class ExplainCommand extends NodeCommand {
                         Optional.of(String.valueOf(udp)),
                         "sni",
                         Optional.ofNullable(sni))));
-        show(answer, Explanation.class, explanation -> {
+        show(response, Explanation.class, explanation -> {
             Table table = new Table("STEP", "");
             String last = "";
             for (Explanation.Step step : explanation.steps()) {

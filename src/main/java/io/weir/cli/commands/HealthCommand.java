@@ -99,11 +99,12 @@ final class HealthCommand extends NodeCommand {
     private int oneTarget(NodeClient node, String proxy, Endpoint target) {
         String path = NodeClient.path("health", proxy, target.toString());
         if (check) {
-            return printResult(trial.given().isEmpty() ? node.post(path + "/check") : tried(node, proxy, target));
+            return printResult(
+                    trial.given().isEmpty() ? node.post(path + "/check") : runTrialCheck(node, proxy, target));
         }
-        JsonNode answer =
+        JsonNode response =
                 force == null ? node.get(NodeClient.path("health", proxy)) : node.put(path, Map.of("status", force));
-        JsonNode all = TargetRow.json(List.of(answer));
+        JsonNode all = TargetRow.json(List.of(response));
         JsonNode rows = ViewReader.filter(
                 all, TargetHealthView.class, row -> row.targetId().equals(target.toString()));
         if (rows.isEmpty()) {
@@ -118,7 +119,7 @@ final class HealthCommand extends NodeCommand {
         return ExitCode.DONE;
     }
 
-    private JsonNode tried(NodeClient node, String proxy, Endpoint target) {
+    private JsonNode runTrialCheck(NodeClient node, String proxy, Endpoint target) {
         Map<String, Object> request = new HashMap<>(trial.given());
         request.put("proxy", proxy);
         request.put("target", target.toString());

@@ -32,8 +32,9 @@ abstract class NodeCommand extends PrintingCommand {
     static Endpoint target(String text) {
         try {
             return Endpoint.parseTarget(text);
-        } catch (IllegalArgumentException none) {
-            throw new CommandFailure(ExitCode.USAGE, none.getMessage() + "; 'weir status' lists the targets", none);
+        } catch (IllegalArgumentException invalid) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, invalid.getMessage() + "; 'weir status' lists the targets", invalid);
         }
     }
 
@@ -48,7 +49,7 @@ abstract class NodeCommand extends PrintingCommand {
         try {
             Endpoint.parseTarget(text);
             return true;
-        } catch (IllegalArgumentException none) {
+        } catch (IllegalArgumentException invalid) {
             return false;
         }
     }

@@ -15,7 +15,7 @@ final class OptionValues {
         }
         try {
             return Path.of(text);
-        } catch (InvalidPathException unnamable) {
+        } catch (InvalidPathException invalid) {
             throw new WrongValue("the file name cannot be encoded in this locale: start weir with LC_ALL=C.UTF-8");
         }
     }

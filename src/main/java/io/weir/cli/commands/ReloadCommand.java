@@ -38,7 +38,7 @@ final class ReloadCommand extends PrintingCommand {
     private final NodeOrPins node = new NodeOrPins();
 
     /** Whether the reload was already requested, by the admin API or by a signal. If so, it is not retried. */
-    private boolean wasAsked;
+    private boolean reloadSent;
 
     @Override
     public Integer call() {
@@ -54,11 +54,11 @@ final class ReloadCommand extends PrintingCommand {
     private List<Change> reload() {
         try {
             // Discard warnings about the configuration file, because the reload itself reports the file's errors.
-            return node.read(services(), this::ask, this::signal, _ -> {});
+            return node.read(services(), this::reloadByApi, this::signal, _ -> {});
         } catch (CommandFailure failed) {
-            boolean isNamed =
+            boolean hasExplicitNode =
                     !node.given().isEmpty() || services().nonBlank("WEIR_URL").isPresent();
-            if (wasAsked || isNamed) {
+            if (reloadSent || hasExplicitNode) {
                 throw failed;
             }
             NodeLocation location = node.config(services())
@@ -67,23 +67,23 @@ final class ReloadCommand extends PrintingCommand {
                     .orElseThrow(() -> failed);
             try {
                 return signal(location.pinPath());
-            } catch (CommandFailure neither) {
-                throw isOutOfReach(neither) ? failed : neither;
+            } catch (CommandFailure signalFailure) {
+                throw isUnreachableOrDenied(signalFailure) ? failed : signalFailure;
             }
         }
     }
 
-    private List<Change> ask(NodeClient client) {
+    private List<Change> reloadByApi(NodeClient client) {
         List<Change> changes;
         try {
             changes = ChangesPage.changes(
                     ViewReader.read(client.post("reload"), ReloadView.class).changes());
         } catch (CommandFailure failed) {
-            wasAsked = !isOutOfReach(failed);
+            reloadSent = !isUnreachableOrDenied(failed);
             throw failed;
         }
         try {
-            node.config(services()).ifPresent(file -> compare(file, client));
+            node.config(services()).ifPresent(file -> noteIfOtherFile(file, client));
         } catch (CommandFailure unknown) {
             note("cannot tell whether the node runs this file: "
                     + unknown.problems().getFirst());
@@ -92,7 +92,7 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     private List<Change> signal(Path pinPath) {
-        wasAsked = true;
+        reloadSent = true;
         return services().pinned(pinPath).reload();
     }
 
@@ -102,7 +102,7 @@ final class ReloadCommand extends PrintingCommand {
         return Failures.ofConfig(() -> RunningConfig.fromAdminApi(running).changesTo(wanted));
     }
 
-    private static boolean isOutOfReach(CommandFailure failed) {
+    private static boolean isUnreachableOrDenied(CommandFailure failed) {
         return failed.exitCode() == ExitCode.UNREACHABLE || failed.exitCode() == ExitCode.UNSUPPORTED;
     }
 
@@ -110,15 +110,15 @@ final class ReloadCommand extends PrintingCommand {
      * Warns if the file given with -c differs from the running configuration. That file only locates the node; the node
      * always reloads the file that it was started with.
      */
-    private void compare(Path file, NodeClient client) {
+    private void noteIfOtherFile(Path file, NodeClient client) {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             return; // the file is a pipe, which was already consumed to find the node
         }
         Desired read = services().load(file).desired();
-        boolean isOther = !read.settings().revisions()
+        boolean differs = !read.settings().revisions()
                 && difference(client, read).stream()
                         .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // set by --stats
-        if (isOther) {
+        if (differs) {
             note("this node does not run " + file + ": it reloaded the file that it was started with");
         }
     }

@@ -10,8 +10,8 @@ import io.weir.cli.render.ChangesPage;
 abstract class RevisingCommand extends NodeCommand {
 
     /** Prints the changes and their effects, and then the result. */
-    final int report(JsonNode answer) {
-        show(answer, RevisionResultView.class, result -> {
+    final int report(JsonNode response) {
+        show(response, RevisionResultView.class, result -> {
             ChangesPage.changes(result.changes()).forEach(change -> out().println(change.detailedLine()));
             result.effects().forEach(out()::println);
             out().println(result.message());

@@ -169,7 +169,7 @@ final class SetupCommand extends Subcommand {
         Setup setup = new SetupQuestions(
                         services(),
                         out(),
-                        new SetupQuestions.Unasked(
+                        new SetupQuestions.FixedOptions(
                                 name(),
                                 unicast,
                                 mode(),
@@ -207,7 +207,8 @@ final class SetupCommand extends Subcommand {
 
     private int undo() {
         refuseIf(
-                hasOptionsBesides("undo"), "--undo takes only --etc, --dry-run and --yes: leave the other options out");
+                hasOptionsOtherThan("undo"),
+                "--undo takes only --etc, --dry-run and --yes: leave the other options out");
         SetupUndo steps = new SetupUndo(etc);
         steps.plan().forEach(out()::println);
         if (dryRun) {
@@ -226,7 +227,7 @@ final class SetupCommand extends Subcommand {
     private int switchOver(Path file) {
         refuseIf(shared && peers.isEmpty(), "--from with --shared needs the other node: add --peer ADDRESS");
         refuseIf(
-                hasOptionsBesides("from|peer|shared") || peers.size() > 1,
+                hasOptionsOtherThan("from|peer|shared") || peers.size() > 1,
                 "--from takes the services from its file, and accepts only one --peer and --shared: leave the other options out");
         Import imported = Switchover.read(services(), file, Optional.empty());
         imported.remarks().forEach(out()::println);
@@ -245,7 +246,7 @@ final class SetupCommand extends Subcommand {
         return write(files, switchover.steps(peer, shared));
     }
 
-    private boolean hasOptionsBesides(String names) {
+    private boolean hasOptionsOtherThan(String names) {
         return spec.commandLine().getParseResult().matchedOptions().stream()
                 .anyMatch(option -> !option.longestName().matches("--(" + names + "|etc|yes|diff|dry-run|verbose)"));
     }
@@ -253,7 +254,7 @@ final class SetupCommand extends Subcommand {
     private int join() {
         if (join == null
                 || !token.isGiven()
-                || hasOptionsBesides("join|token|token-file|" + (from == null ? "interface" : "from"))) {
+                || hasOptionsOtherThan("join|token|token-file|" + (from == null ? "interface" : "from"))) {
             throw CommandFailure.usage(
                     "--join needs --token or --token-file, and otherwise accepts only --interface or --from: 'weir cluster invite' on a node of the cluster prints the command");
         }
@@ -266,7 +267,7 @@ final class SetupCommand extends Subcommand {
             files.requireValid(services());
             return write(files, switchover.get().stepsAfterJoining());
         }
-        Optional<Setup> setup = Setup.optionsIn(welcome[1]).flatMap(options -> setupBy(options));
+        Optional<Setup> setup = Setup.optionsIn(welcome[1]).flatMap(options -> setupFromOptions(options));
         SetupFiles files = new SetupFiles(
                 etc, setup.map(own -> own.configuration(welcome[1])).orElse(welcome[1]), setup, welcome[0]);
         files.requireValid(services());
@@ -285,7 +286,7 @@ final class SetupCommand extends Subcommand {
      * Creates this host's setup from the inviting node's {@code weir setup} options. Returns empty if this host would
      * be a third VRRP node, because setup can configure keepalived for only two nodes.
      */
-    private Optional<Setup> setupBy(List<String> options) {
+    private Optional<Setup> setupFromOptions(List<String> options) {
         SetupCommand first = new SetupCommand();
         new picocli.CommandLine(first).setExpandAtFiles(false).parseArgs(options.toArray(String[]::new));
         first.parent = parent;

@@ -17,7 +17,7 @@ final class SignalHandlers {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handler = Class.forName("sun.misc.SignalHandler");
-            InvocationHandler calls = (proxy, method, arguments) -> answer(proxy, method, arguments, action);
+            InvocationHandler calls = (proxy, method, arguments) -> dispatch(proxy, method, arguments, action);
             Object listener =
                     Proxy.newProxyInstance(SignalHandlers.class.getClassLoader(), new Class<?>[] {handler}, calls);
             signal.getMethod("handle", signal, handler)
@@ -27,7 +27,7 @@ final class SignalHandlers {
         }
     }
 
-    private static Object answer(Object proxy, Method method, Object[] arguments, Runnable action) {
+    private static Object dispatch(Object proxy, Method method, Object[] arguments, Runnable action) {
         return switch (method.getName()) {
             case "equals" -> proxy == arguments[0];
             case "hashCode" -> System.identityHashCode(proxy);

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
 final class TargetCommand extends RevisingCommand {
 
     @Parameters(index = "0", paramLabel = "ACTION", description = "add, remove or weight")
-    private String what = "";
+    private String action = "";
 
     @Parameters(index = "1", paramLabel = "PROXY", description = "The name of the proxy")
     private String proxy = "";
@@ -51,9 +51,9 @@ final class TargetCommand extends RevisingCommand {
     @Override
     void validateOptions() {
         refuseIf(
-                !what.matches(weight == null ? "add|remove" : "add|weight"),
+                !action.matches(weight == null ? "add|remove" : "add|weight"),
                 "write 'add PROXY TARGET [WEIGHT]', 'remove PROXY TARGET' or 'weight PROXY TARGET WEIGHT'");
-        if (ifNeeded && what.equals("remove")) {
+        if (ifNeeded && action.equals("remove")) {
             requireTargets(target.replaceFirst(":any$", "")); // so that a typo is not reported as "already removed"
         }
     }
@@ -63,7 +63,7 @@ final class TargetCommand extends RevisingCommand {
         String path =
                 NodeClient.path("proxies", proxy, "targets", target) + (weight == null ? "" : "?weight=" + weight);
         return report(
-                switch (what) {
+                switch (action) {
                     case "add" -> ifNeeded ? addIfNeeded(node, path) : node.post(path);
                     case "weight" -> node.put(path);
                     default -> ifNeeded ? removeIfNeeded(node, path) : node.delete(path);

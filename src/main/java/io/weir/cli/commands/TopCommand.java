@@ -115,19 +115,19 @@ final class TopCommand extends NodeCommand {
     private void draw(NodeClient node, TopFrame.Sample first, Terminal terminal) throws InterruptedException {
         TopFrame.Sample before = first;
         TopFrame frame = TopFrame.between(first, first);
-        String trouble = "";
+        String error = "";
         for (int page = 0; page <= (pages == null ? UNLIMITED - 1 : pages); page++) {
             if (page > 0) {
                 try {
                     TopFrame.Sample now = sample(node);
                     frame = TopFrame.between(before, now);
                     before = now;
-                    trouble = "";
+                    error = "";
                 } catch (CommandFailure failed) { // not fatal, because the node may be restarting
-                    trouble = String.valueOf(failed.getMessage());
+                    error = String.valueOf(failed.getMessage());
                 }
             }
-            if (!showUntilNext(node, frame, trouble, terminal)) {
+            if (!showUntilNext(node, frame, error, terminal)) {
                 return;
             }
         }
@@ -138,12 +138,12 @@ final class TopCommand extends NodeCommand {
      *
      * @return false if the user quits
      */
-    private boolean showUntilNext(NodeClient node, TopFrame frame, String trouble, Terminal terminal)
+    private boolean showUntilNext(NodeClient node, TopFrame frame, String error, Terminal terminal)
             throws InterruptedException {
         long next = System.nanoTime() + interval().toNanos();
         while (true) {
             Terminal.Size size = terminal.size();
-            String head = trouble.isEmpty() ? head(node) + "; n a b p t sort, r reverses, q quits" : trouble;
+            String head = error.isEmpty() ? head(node) + "; n a b p t sort, r reverses, q quits" : error;
             terminal.draw(frame.lines(head, order, reversed, size.columns(), size.rows()));
             long left = next - System.nanoTime();
             if (left <= 0) {

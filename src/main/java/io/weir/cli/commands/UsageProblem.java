@@ -27,15 +27,16 @@ final class UsageProblem {
     }
 
     /**
-     * @param further the other errors in the command line. If one is an unknown option, it is reported in preference to
+     * @param otherErrors the other errors in the command line. If one is an unknown option, it is reported in preference to
      *     a missing argument.
      */
-    static String of(ParameterException exception, Stream<Exception> further) {
+    static String of(ParameterException exception, Stream<Exception> otherErrors) {
         return switch (exception) {
             case UnmatchedArgumentException unmatched
             when !unmatched.getUnmatched().isEmpty() -> unknown(unmatched);
             case MissingParameterException missing ->
-                further.filter(UnmatchedArgumentException.class::isInstance)
+                otherErrors
+                        .filter(UnmatchedArgumentException.class::isInstance)
                         .map(UnmatchedArgumentException.class::cast)
                         .filter(unmatched -> unmatched.getUnmatched().getFirst().startsWith("-"))
                         .findFirst()
@@ -68,29 +69,30 @@ final class UsageProblem {
     }
 
     /** @param option only the option's name; its value is left out because it could be a secret */
-    private static String unknownOption(String option, List<String> near, CommandLine command) {
+    private static String unknownOption(String option, List<String> suggestions, CommandLine command) {
         return "unknown option '" + option + "': "
-                + (near.isEmpty() ? "" : "did you mean '" + near.getFirst() + "'? ")
+                + (suggestions.isEmpty() ? "" : "did you mean '" + suggestions.getFirst() + "'? ")
                 + "see '" + name(command) + " --help'";
     }
 
-    private static String unknownCommand(String word, List<String> near) {
+    private static String unknownCommand(String word, List<String> suggestions) {
         if (isFile(word)) {
             return "unknown command '" + word + "': a configuration is run with 'weir run " + word
                     + "', and checked with 'weir check " + word + "'";
         }
         return "unknown command '" + word + "': "
-                + (near.isEmpty() ? "see 'weir --help'" : "did you mean '" + near.getFirst() + "'?");
+                + (suggestions.isEmpty() ? "see 'weir --help'" : "did you mean '" + suggestions.getFirst() + "'?");
     }
 
     private static String surplusArgument(String word, CommandSpec command) {
         String name = command.qualifiedName();
-        List<PositionalParamSpec> taken = command.positionalParameters();
-        String first = taken.isEmpty() ? "" : String.valueOf(taken.getFirst().<Object>getValue());
-        if (!taken.isEmpty() && taken.getFirst().paramLabel().equals("FILE")) {
+        List<PositionalParamSpec> parameters = command.positionalParameters();
+        String first =
+                parameters.isEmpty() ? "" : String.valueOf(parameters.getFirst().<Object>getValue());
+        if (!parameters.isEmpty() && parameters.getFirst().paramLabel().equals("FILE")) {
             return "one configuration at a time: '" + name + " " + first + "', then '" + name + " " + word + "'";
         }
-        if (!taken.isEmpty()
+        if (!parameters.isEmpty()
                 && command.findOption("--proxy") != null
                 && NodeCommand.isTarget(first) != NodeCommand.isTarget(word)) {
             return "give the proxy with --proxy: '" + name + " " + (NodeCommand.isTarget(first) ? first : word)

@@ -56,12 +56,12 @@ public final class Demo implements AutoCloseable {
 
     /** Runs the demo, and throws {@link DemoFailure} if a check fails. */
     public void play() {
-        Thread player = Thread.currentThread();
-        Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> interrupt(player)));
+        Thread mainThread = Thread.currentThread();
+        Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> interrupt(mainThread)));
         introduce();
         setUp();
         DemoProcess weir = startWeir();
-        tick("weir forwards, in its own process (" + weir.pid() + "); the packets stay in the kernel");
+        printPassed("weir forwards, in its own process (" + weir.pid() + "); the packets stay in the kernel");
         distribute();
         DemoProcess balancer = restartWeir(weir);
         stopWeir(balancer);
@@ -89,7 +89,7 @@ public final class Demo implements AutoCloseable {
                     List.of("demo-server", "--name", "web-" + number, "--port", String.valueOf(SERVER_PORT))));
         }
         servers.forEach(server -> server.await(DemoServer.READY::equals));
-        tick("three servers that answer HTTP and UDP, and know nothing of a load balancer");
+        printPassed("three servers that answer HTTP and UDP, and know nothing of a load balancer");
         try {
             Files.writeString(
                     config,
@@ -122,7 +122,7 @@ public final class Demo implements AutoCloseable {
 
     private void distribute() {
         out.println("");
-        show(CONNECTIONS + " new connections each, %", ServerShares.heads(WEIGHTS));
+        show(CONNECTIONS + " new connections each, %", ServerShares.headings(WEIGHTS));
         show("the weights", ServerShares.ofWeights(WEIGHTS).shares());
         for (String protocol : List.of("http", "udp")) {
             for (String vip : List.of(DemoNetwork.VIP_V4, DemoNetwork.VIP_V6)) {
@@ -135,9 +135,10 @@ public final class Demo implements AutoCloseable {
             }
         }
         out.println("");
-        tick("every connection was answered, in the proportion of the weights");
+        printPassed("every connection was answered, in the proportion of the weights");
         expect(!DemoNetwork.forwards(), "the load balancer forwards packets that are not addressed to it");
-        tick("every server saw the VIP as the source (:mode :full-nat): no route was needed, and forwarding is off");
+        printPassed(
+                "every server saw the VIP as the source (:mode :full-nat): no route was needed, and forwarding is off");
     }
 
     /** Kills weir during a download, and starts it again during another one. */
@@ -149,12 +150,12 @@ public final class Demo implements AutoCloseable {
         out.println("  kill -9 " + weir.pid() + ", at " + percent + " % of a download");
         checkAnswers("new connections are answered while weir is down");
         first.finish();
-        tick("the download is complete and its checksum is correct");
+        printPassed("the download is complete and its checksum is correct");
 
         DemoProcess second = startDownload(DemoNetwork.VIP_V6, LONG_DOWNLOAD);
         percent = second.await(line -> percent(line) >= 5);
         long began = System.nanoTime();
-        DemoProcess again = startWeir();
+        DemoProcess restarted = startWeir();
         expect(second.isAlive(), "the second download ended before weir was back: it proves nothing");
         out.println(String.format(
                 Locale.ROOT,
@@ -163,8 +164,8 @@ public final class Demo implements AutoCloseable {
                 (System.nanoTime() - began) / 1e9));
         checkAnswers("new connections are answered");
         second.finish();
-        tick("that download is complete and its checksum is correct too");
-        return again;
+        printPassed("that download is complete and its checksum is correct too");
+        return restarted;
     }
 
     private void stopWeir(DemoProcess weir) {
@@ -178,7 +179,7 @@ public final class Demo implements AutoCloseable {
         expect(
                 answers.equals(List.of(DemoClient.REFUSED + " 10")),
                 "the VIP still responds after weir detach: " + answers);
-        tick("weir detach removes the data path: connections are refused, no pin is left");
+        printPassed("weir detach removes the data path: connections are refused, no pin is left");
     }
 
     private void checkAnswers(String sentence) {
@@ -186,7 +187,7 @@ public final class Demo implements AutoCloseable {
                 .finish();
         int total = ServerShares.parse(lines, WEIGHTS).total();
         expect(total == 4 * 50, "only " + total + " of " + 4 * 50 + " were answered");
-        tick(sentence);
+        printPassed(sentence);
     }
 
     private ServerShares connections(String protocol, String vip, int count) {
@@ -218,9 +219,9 @@ public final class Demo implements AutoCloseable {
         return DemoProcess.start(DemoNetwork.CLIENT, arguments);
     }
 
-    private static void expect(boolean so, String otherwise) {
-        if (!so) {
-            throw new DemoFailure(otherwise);
+    private static void expect(boolean condition, String message) {
+        if (!condition) {
+            throw new DemoFailure(message);
         }
     }
 
@@ -228,7 +229,7 @@ public final class Demo implements AutoCloseable {
         out.println(String.format("  %-30s%s", what, shares));
     }
 
-    private void tick(String sentence) {
+    private void printPassed(String sentence) {
         out.println("✓ " + sentence);
     }
 
@@ -240,9 +241,9 @@ public final class Demo implements AutoCloseable {
      * Handles Ctrl-C: interrupts the thread that runs the demo, and waits until that thread has cleaned up. If another
      * thread did the cleanup, the demo could still create something afterwards.
      */
-    private void interrupt(Thread player) {
+    private void interrupt(Thread mainThread) {
         if (removed.getCount() > 0) {
-            player.interrupt();
+            mainThread.interrupt();
             try {
                 removed.await(10, TimeUnit.SECONDS);
             } catch (InterruptedException e) {

@@ -127,7 +127,7 @@ public final class DemoClient {
             InputStream in = new BufferedInputStream(socket.getInputStream());
             skipHead(in);
             String answer = new String(in.readAllBytes(), StandardCharsets.US_ASCII);
-            return seenBy(answer);
+            return serverName(answer);
         } catch (ConnectException e) {
             return REFUSED;
         }
@@ -144,7 +144,7 @@ public final class DemoClient {
                 try {
                     socket.receive(answer);
                     String text = new String(buffer, 0, answer.getLength(), StandardCharsets.US_ASCII);
-                    return seenBy(text);
+                    return serverName(text);
                 } catch (SocketTimeoutException lost) {
                     if (attempt == UDP_TRIES) {
                         throw new IOException("no reply to " + UDP_TRIES + " datagrams", lost);
@@ -155,7 +155,7 @@ public final class DemoClient {
     }
 
     /** Returns the name of the server that answered. Fails if the server saw a source address other than the VIP. */
-    private String seenBy(String answer) throws IOException {
+    private String serverName(String answer) throws IOException {
         String[] parts = answer.strip().split(" ");
         String vip = server.getAddress().getHostAddress();
         if (parts.length != 3 || !parts[1].equals(vip)) {

@@ -19,13 +19,13 @@ final class DemoProcess implements AutoCloseable {
     /** A generous timeout: even on a busy machine, only a hung process reaches it. */
     private static final int DEADLINE_SECONDS = 120;
 
-    private final String what;
+    private final String commandLine;
     private final Process process;
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
     private final List<String> output = new ArrayList<>();
 
-    private DemoProcess(String what, Process process) {
-        this.what = what;
+    private DemoProcess(String commandLine, Process process) {
+        this.commandLine = commandLine;
         this.process = process;
         Thread.ofVirtual().start(this::read);
     }
@@ -66,7 +66,7 @@ final class DemoProcess implements AutoCloseable {
                 String line = lines.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
                 if (line == null || line.equals(END)) {
                     throw new DemoFailure(
-                            "'weir " + what + "' " + (line == null ? "timed out" : "ended") + lastOutput());
+                            "'weir " + commandLine + "' " + (line == null ? "timed out" : "ended") + lastOutput());
                 }
                 output.add(line);
                 if (wanted.test(line)) {
@@ -83,7 +83,7 @@ final class DemoProcess implements AutoCloseable {
     List<String> finish() {
         try {
             if (!process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)) {
-                throw new DemoFailure("'weir " + what + "' timed out" + lastOutput());
+                throw new DemoFailure("'weir " + commandLine + "' timed out" + lastOutput());
             }
             for (String line = lines.take(); !line.equals(END); line = lines.take()) {
                 output.add(line);
@@ -93,7 +93,7 @@ final class DemoProcess implements AutoCloseable {
             throw new DemoFailure("interrupted", e);
         }
         if (process.exitValue() != 0) {
-            throw new DemoFailure("'weir " + what + "' failed" + lastOutput());
+            throw new DemoFailure("'weir " + commandLine + "' failed" + lastOutput());
         }
         return List.copyOf(output);
     }

@@ -44,7 +44,7 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
     }
 
     /** The server names as column headings for {@link #shares}. */
-    static String heads(Map<String, Integer> weights) {
+    static String headings(Map<String, Integer> weights) {
         StringBuilder text = new StringBuilder();
         new TreeMap<>(weights).keySet().forEach(name -> text.append(String.format("%8s", name)));
         return text.toString();

@@ -34,7 +34,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
 
     @Override
     public List<Change> reload() {
-        ReloadRecord.Entry entry = Failures.ofKernel(() -> signalled()).orElseThrow(() -> noNodeRuns());
+        ReloadRecord.Entry entry = Failures.ofKernel(() -> sendReloadSignal()).orElseThrow(() -> noNodeRuns());
         ReloadCounts.Result result = entry.result().orElseThrow();
         if (!result.isGood()) {
             throw new CommandFailure(
@@ -57,7 +57,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
         return Failures.ofConfig(() -> RunningConfig.fromRecord(pinPath).changesTo(wanted));
     }
 
-    private Optional<ReloadRecord.Entry> signalled() {
+    private Optional<ReloadRecord.Entry> sendReloadSignal() {
         try {
             return ReloadSignal.send(pinPath);
         } catch (InterruptedException e) {

@@ -35,19 +35,19 @@ public record NodeStatus(
         JsonNode cluster) {
 
     public static NodeStatus of(NodeClient node) {
-        NodeClient.Pending status = node.ask("status");
-        NodeClient.Pending health = node.ask("health");
-        NodeClient.Pending traffic = node.ask("traffic");
-        NodeClient.Pending circuits = node.ask("circuits");
-        NodeClient.Pending cluster = node.ask("cluster/status");
+        NodeClient.Pending status = node.getAsync("status");
+        NodeClient.Pending health = node.getAsync("health");
+        NodeClient.Pending traffic = node.getAsync("traffic");
+        NodeClient.Pending circuits = node.getAsync("circuits");
+        NodeClient.Pending cluster = node.getAsync("cluster/status");
         return new NodeStatus(
                 node.address().url().toString(),
-                status.answer(),
-                TargetRow.json(health.answer(), traffic.answer()),
-                circuits.answer(),
+                status.json(),
+                TargetRow.json(health.json(), traffic.json()),
+                circuits.json(),
                 node.get("drains"),
-                traffic.answer().path("failures"),
-                cluster.answer());
+                traffic.json().path("failures"),
+                cluster.json());
     }
 
     /** Returns the status as JSON. It has the fields of {@link io.weir.cli.StatusView}, plus those of the admin API. */

@@ -42,7 +42,7 @@ public final class SetupFiles {
 
         /** The path for the backup of the existing file; empty if there is no such file. */
         Optional<Path> futureCopy() {
-            return Optional.of(path).filter(Files::exists).map(SetupHost::placeOfCopy);
+            return Optional.of(path).filter(Files::exists).map(SetupHost::copyPath);
         }
 
         boolean isChanged() {
@@ -117,9 +117,9 @@ public final class SetupFiles {
         this.etc = etc;
         this.keyring = etc.resolve("weir/keyring");
         this.keys = keys;
-        boolean isKeptOrMade = keys.isEmpty() && hasPeer;
-        this.needsKey = keys.isPresent() || (isKeptOrMade && !Files.exists(keyring));
-        this.isKeyringDenied = isKeptOrMade && isKeyringDenied(keyring, serviceGroup);
+        boolean usesLocalKeyring = keys.isEmpty() && hasPeer;
+        this.needsKey = keys.isPresent() || (usesLocalKeyring && !Files.exists(keyring));
+        this.isKeyringDenied = usesLocalKeyring && isKeyringDenied(keyring, serviceGroup);
     }
 
     /** Whether the service's group cannot read the keyring, as happens when root copies it from another host. */
@@ -146,14 +146,14 @@ public final class SetupFiles {
         try {
             trial = Files.createTempFile("weir", ".edn");
             Files.writeString(trial, configuration.text());
-            List<String> wrong = problems(services, trial);
-            if (!wrong.isEmpty()) {
+            List<String> errors = problems(services, trial);
+            if (!errors.isEmpty()) {
                 String name = trial.toString();
                 throw new CommandFailure(
                         ExitCode.USAGE,
                         Stream.concat(
                                         Stream.of("nothing was written, because the configuration is invalid:"),
-                                        wrong.stream()
+                                        errors.stream()
                                                 .map(line -> line.replace(
                                                         name,
                                                         configuration.path().toString())))
@@ -246,16 +246,16 @@ public final class SetupFiles {
     }
 
     private static List<String> difference(Draft draft) {
-        String there = Files.exists(draft.path()) ? draft.path().toString() : "/dev/null";
+        String oldFile = Files.exists(draft.path()) ? draft.path().toString() : "/dev/null";
         try {
             Process diff = new ProcessBuilder(
                             "diff",
                             "-u",
                             "--label",
-                            there,
+                            oldFile,
                             "--label",
                             draft.path().toString(),
-                            there,
+                            oldFile,
                             "-")
                     .redirectErrorStream(true)
                     .start();

@@ -53,14 +53,14 @@ public final class SetupHost implements Network {
 
     /** Writes a configuration file, and keeps a backup of the previous one beside it. */
     public static void writeShared(Path file, String text) {
-        written(file, () -> {
+        writeOrFail(file, () -> {
             Path directory = file.toAbsolutePath().resolveSibling(".").normalize();
-            if (isBirds(directory)) {
+            if (isBirdDirectory(directory)) {
                 OwnFiles.moveInto(directory, nameOf(file), text, nameOf(freeCopyName(file)));
                 return;
             }
             if (Files.exists(file)) {
-                keep(file);
+                keepCopy(file);
             }
             OwnFiles.replace(file, text, OwnFiles.FOR_ALL);
         });
@@ -70,7 +70,7 @@ public final class SetupHost implements Network {
      * Whether the directory is /etc/bird and belongs to the user bird, as on Debian. This is the only directory of
      * another user that Weir writes to.
      */
-    private static boolean isBirds(Path directory) throws IOException {
+    private static boolean isBirdDirectory(Path directory) throws IOException {
         return directory.endsWith("bird")
                 && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)
                 && Files.getOwner(directory).getName().equals("bird");
@@ -78,7 +78,7 @@ public final class SetupHost implements Network {
 
     /** Writes a file without backing up its previous content. */
     public static void writeRecord(Path file, String text) {
-        written(file, () -> OwnFiles.replace(file, text, OwnFiles.FOR_ALL));
+        writeOrFail(file, () -> OwnFiles.replace(file, text, OwnFiles.FOR_ALL));
     }
 
     /** Runs a command and waits for it. Returns the command and its output if it fails. */
@@ -106,15 +106,15 @@ public final class SetupHost implements Network {
     }
 
     /** Backs up a file with the same owner and mode, because it may hold a password. Never overwrites a backup. */
-    private static void keep(Path file) throws IOException {
-        Path copy = placeOfCopy(file);
+    private static void keepCopy(Path file) throws IOException {
+        Path copy = copyPath(file);
         if (!Files.exists(copy)) {
             Files.copy(file, copy, StandardCopyOption.COPY_ATTRIBUTES);
         }
     }
 
     /** Returns the path for a file's backup: an existing backup with the same content, or else an unused name. */
-    static Path placeOfCopy(Path file) {
+    static Path copyPath(Path file) {
         return firstCopy(file, copy -> isIdentical(file, copy));
     }
 
@@ -136,9 +136,9 @@ public final class SetupHost implements Network {
 
     /** Writes a file that only root and the service may read. If the content changes, backs up the old file. */
     public static void writeSecret(Path file, String text) {
-        written(file, () -> {
+        writeOrFail(file, () -> {
             if (Files.exists(file) && !Files.readString(file).equals(text)) {
-                keep(file);
+                keepCopy(file);
             }
             OwnFiles.replace(file, text, "rw-r-----");
             try {
@@ -168,7 +168,7 @@ public final class SetupHost implements Network {
         }
     }
 
-    private interface Writing {
+    private interface WriteAction {
         void run() throws IOException;
     }
 
@@ -177,9 +177,9 @@ public final class SetupHost implements Network {
         return OwnFiles.nearestExisting(file).toFile().getUsableSpace() == 0;
     }
 
-    private static void written(Path file, Writing writing) {
+    private static void writeOrFail(Path file, WriteAction action) {
         try {
-            writing.run();
+            action.run();
         } catch (IOException e) {
             throw new CommandFailure(
                     ExitCode.FAILED,

@@ -33,7 +33,7 @@ public final class SetupQuestions {
     private final CommandServices services;
     private final PrintWriter out;
 
-    private final Unasked unasked;
+    private final FixedOptions fixed;
     private final Map<Part, List<String>> options;
     private final Map<Part, List<String>> answers = new EnumMap<>(Part.class);
 
@@ -82,20 +82,21 @@ public final class SetupQuestions {
             try {
                 words.forEach(parser);
                 return Optional.empty();
-            } catch (IllegalArgumentException wrong) {
-                return Optional.of(String.valueOf(wrong.getMessage()));
+            } catch (IllegalArgumentException invalid) {
+                return Optional.of(String.valueOf(invalid.getMessage()));
             }
         }
     }
 
     /** The options of {@code weir setup} that the user is never prompted for. */
-    public record Unasked(
+    public record FixedOptions(
             String name, boolean unicast, Mode mode, List<String> sources, Optional<SetupRequest.Peering> peering) {}
 
-    public SetupQuestions(CommandServices services, PrintWriter out, Unasked unasked, Map<Part, List<String>> options) {
+    public SetupQuestions(
+            CommandServices services, PrintWriter out, FixedOptions fixed, Map<Part, List<String>> options) {
         this.services = services;
         this.out = out;
-        this.unasked = unasked;
+        this.fixed = fixed;
         this.options = options;
     }
 
@@ -115,8 +116,8 @@ public final class SetupQuestions {
         int repeats = 0;
         while (true) {
             if (peer().isPresent()
-                    && unasked.peering().isEmpty()
-                    && unasked.mode() == Mode.NAT
+                    && fixed.peering().isEmpty()
+                    && fixed.mode() == Mode.NAT
                     && words(Part.GATEWAYS).isEmpty()) {
                 ask(Part.GATEWAYS);
             }
@@ -225,7 +226,7 @@ public final class SetupQuestions {
 
     private SetupRequest request() {
         return new SetupRequest(
-                unasked.name(),
+                fixed.name(),
                 parsed(Part.VIPS, IpAddress::parse),
                 parsed(Part.PORTS, port -> PortRange.parse(port).toString()),
                 protocol(words(Part.PROTOCOL).getFirst()),
@@ -233,22 +234,22 @@ public final class SetupQuestions {
                 words(Part.INTERFACE).stream().findFirst(),
                 peer(),
                 peer().isPresent() ? parsed(Part.GATEWAYS, IpAddress::parse) : List.of(),
-                unasked.unicast(),
-                unasked.mode(),
+                fixed.unicast(),
+                fixed.mode(),
                 sources(),
-                unasked.peering());
+                fixed.peering());
     }
 
     private List<IpAddress> sources() {
-        return addresses("--source-address", unasked.sources());
+        return addresses("--source-address", fixed.sources());
     }
 
     /** @throws CommandFailure if a value of the option is not an address */
     public static List<IpAddress> addresses(String option, List<String> words) {
         try {
             return words.stream().map(SetupQuestions::address).distinct().toList();
-        } catch (IllegalArgumentException wrong) {
-            throw new CommandFailure(ExitCode.USAGE, option + ": " + wrong.getMessage());
+        } catch (IllegalArgumentException invalid) {
+            throw new CommandFailure(ExitCode.USAGE, option + ": " + invalid.getMessage());
         }
     }
 

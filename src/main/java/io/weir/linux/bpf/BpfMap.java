@@ -270,13 +270,13 @@ public final class BpfMap implements AutoCloseable {
         return "map " + name() + " (" + info.id() + ")";
     }
 
-    KernelException failed(String what, int errno) {
-        return new KernelException(what + " map " + name(), errno);
+    KernelException failed(String operation, int errno) {
+        return new KernelException(operation + " map " + name(), errno);
     }
 
-    private boolean found(String what, int result) {
+    private boolean found(String operation, int result) {
         if (result < 0 && result != -Errno.ENOENT) {
-            throw failed(what, result);
+            throw failed(operation, result);
         }
         return result == 0;
     }

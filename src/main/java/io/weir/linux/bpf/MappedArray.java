@@ -62,9 +62,9 @@ public final class MappedArray implements AutoCloseable {
 
     /** Writes consecutive 2-byte numbers. A release fence makes them visible before any later store. */
     public void writeShorts(int first, short... values) {
-        long room = (long) entries * stride / Short.BYTES;
-        if (first < 0 || first > room - values.length) {
-            throw new IndexOutOfBoundsException(values.length + " numbers at " + first + " of an array of " + room);
+        long capacity = (long) entries * stride / Short.BYTES;
+        if (first < 0 || first > capacity - values.length) {
+            throw new IndexOutOfBoundsException(values.length + " numbers at " + first + " of an array of " + capacity);
         }
         MemorySegment.copy(values, 0, memory, JAVA_SHORT, (long) first * Short.BYTES, values.length);
         VarHandle.releaseFence();

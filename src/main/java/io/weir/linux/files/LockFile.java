@@ -90,11 +90,11 @@ public final class LockFile {
         if (before.isPresent()) {
             SafePath.requireOwner(before.get(), Trust.OF_THIS_PROCESS); // an untrusted owner could lock the file
         }
-        OwnFiles.Opened made = OwnFiles.open(path, OwnFiles.FOR_OWNER);
+        OwnFiles.Opened created = OwnFiles.open(path, OwnFiles.FOR_OWNER);
         if (before.filter(entry -> (entry.mode() & 077) != 0).isPresent()) {
-            Files.setPosixFilePermissions(made.file(), PosixFilePermissions.fromString(OwnFiles.FOR_OWNER));
+            Files.setPosixFilePermissions(created.file(), PosixFilePermissions.fromString(OwnFiles.FOR_OWNER));
         }
-        return made.channel();
+        return created.channel();
     }
 
     /** Returns the id of the process that holds a lock; empty if the lock is free. */
@@ -111,7 +111,7 @@ public final class LockFile {
         Optional<Long> holder = Optional.empty();
         // Retry, because /proc/locks is read in chunks, and a line can be skipped if another lock is released
         // meanwhile.
-        for (int again = 0; again <= MAX_READS && holder.isEmpty(); again++) {
+        for (int attempt = 0; attempt <= MAX_READS && holder.isEmpty(); attempt++) {
             try (Stream<String> locks = Files.lines(Path.of("/proc/locks"))) { // streamed, as it can be huge
                 holder = holder(locks, inode, position);
             }

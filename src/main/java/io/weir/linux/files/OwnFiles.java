@@ -56,12 +56,12 @@ public final class OwnFiles {
                             file, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS),
                     file);
         }
-        FileChannel made = FileChannel.open(
+        FileChannel created = FileChannel.open(
                 file,
                 Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions)));
         assignToServiceUser(file);
-        return new Opened(made, file);
+        return new Opened(created, file);
     }
 
     /** Creates the parent directories, and returns the path with symlinks resolved. */
@@ -87,16 +87,16 @@ public final class OwnFiles {
             Files.createDirectory(directory, PosixFilePermissions.asFileAttribute(DIRECTORY));
             openToReaders(directory, DIRECTORY);
             assignToServiceUser(directory);
-        } catch (FileAlreadyExistsException faster) {
+        } catch (FileAlreadyExistsException createdConcurrently) {
             // Another process created the directory first. SafePath.resolve checks its owner below.
         }
         return SafePath.resolve(directory);
     }
 
     /** Overrides a strict umask for a file in /run/weir, because other users' scripts must read these files. */
-    private static void openToReaders(Path made, Set<PosixFilePermission> permissions) throws IOException {
-        if (made.startsWith(RUN)) {
-            Files.setPosixFilePermissions(made, permissions);
+    private static void openToReaders(Path created, Set<PosixFilePermission> permissions) throws IOException {
+        if (created.startsWith(RUN)) {
+            Files.setPosixFilePermissions(created, permissions);
         }
     }
 
@@ -104,15 +104,15 @@ public final class OwnFiles {
      * Rotates a log file. The new, empty file has the same owner and group as the old file, and no wider permissions.
      *
      * @param file an existing file, as returned by {@link #open}
-     * @param away the new name of the old file; if empty, the old file is deleted
+     * @param moveTo the new name of the old file; if empty, the old file is deleted
      */
-    public static void renew(Path file, Optional<Path> away, String permissions) throws IOException {
+    public static void renew(Path file, Optional<Path> moveTo, String permissions) throws IOException {
         Set<PosixFilePermission> allowed = PosixFilePermissions.fromString(permissions);
         allowed.retainAll(Files.getPosixFilePermissions(file, LinkOption.NOFOLLOW_LINKS));
         Object group = Files.getAttribute(file, "unix:gid", LinkOption.NOFOLLOW_LINKS);
         Object user = Files.getAttribute(file, "unix:uid", LinkOption.NOFOLLOW_LINKS);
-        if (away.isPresent()) {
-            Files.move(file, away.get(), StandardCopyOption.REPLACE_EXISTING);
+        if (moveTo.isPresent()) {
+            Files.move(file, moveTo.get(), StandardCopyOption.REPLACE_EXISTING);
         } else {
             Files.delete(file);
         }
@@ -207,7 +207,7 @@ public final class OwnFiles {
         fill(temporary, text, PosixFilePermissions.fromString(permissions));
         try {
             Files.createLink(file, temporary);
-        } catch (FileAlreadyExistsException another) {
+        } catch (FileAlreadyExistsException createdConcurrently) {
             // Another process created the file first. It did so atomically, so its file is complete.
         } catch (UnsupportedOperationException noLinks) {
             Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
@@ -218,8 +218,8 @@ public final class OwnFiles {
 
     /** Creates the parent directory and resolves its symlinks. A symlink in the last component is not followed. */
     private static Path name(Path path) throws IOException {
-        Path whole = path.toAbsolutePath();
-        return directory(whole.resolveSibling(".")).resolve(String.valueOf(whole.getFileName()));
+        Path absolute = path.toAbsolutePath();
+        return directory(absolute.resolveSibling(".")).resolve(String.valueOf(absolute.getFileName()));
     }
 
     /**
@@ -315,19 +315,19 @@ public final class OwnFiles {
 
     /** Resolves the symlinks in the parent directory of a path, without creating the directory. */
     private static Path existing(Path path) throws IOException {
-        Path whole = path.toAbsolutePath();
-        return SafePath.resolve(whole.resolveSibling(".")).resolve(String.valueOf(whole.getFileName()));
+        Path absolute = path.toAbsolutePath();
+        return SafePath.resolve(absolute.resolveSibling(".")).resolve(String.valueOf(absolute.getFileName()));
     }
 
     /** When running as root, gives a new file to the service's user if that user owns the parent directory. */
-    private static void assignToServiceUser(Path made) throws IOException {
-        Path directory = made.getParent();
+    private static void assignToServiceUser(Path created) throws IOException {
+        Path directory = created.getParent();
         if (Trust.OF_THIS_PROCESS.self() != 0 || directory == null) {
             return;
         }
         int owner = Entry.of(directory).map(Entry::user).orElse(0);
         if (owner != 0 && Trust.isServiceUser(owner)) {
-            Files.setAttribute(made, "unix:uid", owner, LinkOption.NOFOLLOW_LINKS);
+            Files.setAttribute(created, "unix:uid", owner, LinkOption.NOFOLLOW_LINKS);
         }
     }
 }

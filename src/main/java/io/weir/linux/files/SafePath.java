@@ -17,15 +17,15 @@ final class SafePath {
     private static final int MAX_LINKS = 40; // the kernel's limit
 
     private final Trust trust;
-    private final Deque<Path> ahead = new ArrayDeque<>();
-    private Path place;
+    private final Deque<Path> remaining = new ArrayDeque<>();
+    private Path current;
     private boolean isShared;
     private int links;
 
-    private SafePath(Path whole, Trust trust) {
+    private SafePath(Path absolute, Trust trust) {
         this.trust = trust;
-        this.place = whole.getRoot();
-        whole.forEach(ahead::add);
+        this.current = absolute.getRoot();
+        absolute.forEach(remaining::add);
     }
 
     /**
@@ -43,27 +43,27 @@ final class SafePath {
     }
 
     private Path follow() throws IOException {
-        while (!ahead.isEmpty()) {
-            Path name = ahead.pop();
+        while (!remaining.isEmpty()) {
+            Path name = remaining.pop();
             if (name.toString().equals("..")) {
-                place = Optional.ofNullable(place.getParent()).orElse(place);
+                current = Optional.ofNullable(current.getParent()).orElse(current);
                 isShared = true; // assume that other users can write to the parent directory
             } else if (!name.toString().isEmpty() && !name.toString().equals(".")) {
-                Optional<Entry> entry = Entry.of(place.resolve(name));
+                Optional<Entry> entry = Entry.of(current.resolve(name));
                 if (entry.isEmpty()) {
-                    Path missing = place.resolve(name);
-                    return ahead.stream().reduce(missing, Path::resolve).normalize();
+                    Path missing = current.resolve(name);
+                    return remaining.stream().reduce(missing, Path::resolve).normalize();
                 }
                 enter(entry.get());
             }
         }
-        return place;
+        return current;
     }
 
     private void enter(Entry entry) throws IOException {
         require(entry);
         if (!entry.isLink()) {
-            place = entry.path();
+            current = entry.path();
             isShared = entry.isDirectory() && entry.isOpen(trust);
             return;
         }
@@ -72,10 +72,10 @@ final class SafePath {
         }
         Path target = Files.readSymbolicLink(entry.path());
         if (target.isAbsolute()) {
-            place = target.getRoot();
+            current = target.getRoot();
         }
         for (int i = target.getNameCount() - 1; i >= 0; i--) {
-            ahead.push(target.getName(i));
+            remaining.push(target.getName(i));
         }
     }
 

@@ -47,7 +47,7 @@ public final class BlackholeRoutes {
         change("removing a route", RTM_DELROUTE, 0, table, address, Errno.ESRCH);
     }
 
-    private void change(String what, int type, int flags, int table, byte[] address, int ignoredErrno) {
+    private void change(String operation, int type, int flags, int table, byte[] address, int ignoredErrno) {
         NetlinkBody route = new NetlinkBody()
                 .numbers(
                         Libc.family(address) | Byte.SIZE * address.length << 8,
@@ -56,7 +56,7 @@ public final class BlackholeRoutes {
                 .put(RTA_DST, address)
                 .put(RTA_PRIORITY, metric);
         try (NetlinkSocket socket = NetlinkSocket.route()) {
-            socket.change(what, type, flags, route);
+            socket.change(operation, type, flags, route);
         } catch (KernelException refused) {
             if (refused.errno() != ignoredErrno) {
                 throw refused;

@@ -105,9 +105,9 @@ public final class PacketTap implements AutoCloseable {
     /** Returns the next packet; empty after the timeout, or if a signal interrupts the wait. */
     public Optional<Arrival> next(Duration timeout) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment wanted = arena.allocateFrom(JAVA_INT, socket.number(), 0); // struct pollfd
-            wanted.set(JAVA_SHORT, 4, POLLIN);
-            if (POLL.callErrno(wanted, 1L, Math.clamp(timeout.toMillis(), 0, Integer.MAX_VALUE)) <= 0) {
+            MemorySegment pollFd = arena.allocateFrom(JAVA_INT, socket.number(), 0); // struct pollfd
+            pollFd.set(JAVA_SHORT, 4, POLLIN);
+            if (POLL.callErrno(pollFd, 1L, Math.clamp(timeout.toMillis(), 0, Integer.MAX_VALUE)) <= 0) {
                 return Optional.empty();
             }
             MemorySegment head = arena.allocate(HEAD_BYTES);

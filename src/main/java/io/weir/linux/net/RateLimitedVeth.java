@@ -54,17 +54,17 @@ public record RateLimitedVeth(int first, int second) {
      * Creates a pair without addresses, or repairs an existing pair with these names, and brings it up.
      *
      * @param perSecond the rate limit in packets per second
-     * @param room the queue's size in bytes
+     * @param queueLimit the queue's size in bytes
      * @throws KernelException if the kernel refuses, for example because it lacks veth or TBF
      */
-    public static RateLimitedVeth open(String first, String second, int perSecond, int room) {
+    public static RateLimitedVeth open(String first, String second, int perSecond, int queueLimit) {
         if (find(first, second).isEmpty()) {
             create(first, second);
         }
         try {
             RateLimitedVeth pair = find(first, second)
                     .orElseThrow(() -> new KernelException("finding the interfaces " + first + " and " + second, 0));
-            limitRate(pair.first, perSecond, room);
+            limitRate(pair.first, perSecond, queueLimit);
             bringUp(pair.second);
             bringUp(pair.first);
             return pair;
@@ -108,13 +108,13 @@ public record RateLimitedVeth(int first, int second) {
         change("bringing up interface " + index, RTM_NEWLINK, new NetlinkBody().numbers(0, index, IFF_UP, IFF_UP));
     }
 
-    private static void limitRate(int index, int perSecond, int room) {
+    private static void limitRate(int index, int perSecond, int queueLimit) {
         int rate = Math.multiplyExact(USUAL_PACKET + OVERHEAD, perSecond);
         // struct tc_tbf_qopt: rate and peakrate (each a struct tc_ratespec), then limit, buffer and mtu
         NetlinkBody queue = new NetlinkBody()
                 .numbers(LINKLAYER_ETHERNET << 8 | OVERHEAD << 16, 0, rate)
                 .numbers(0, 0, 0)
-                .numbers(room, 0, 0);
+                .numbers(queueLimit, 0, 0);
         change(
                 "limiting the queue of interface " + index,
                 RTM_NEWQDISC,
@@ -132,13 +132,13 @@ public record RateLimitedVeth(int first, int second) {
         return new NetlinkBody().numbers(0, index, 0, 0);
     }
 
-    private static void change(String what, int type, NetlinkBody body) {
-        change(what, type, NetlinkMessage.NLM_F_CREATE, body);
+    private static void change(String operation, int type, NetlinkBody body) {
+        change(operation, type, NetlinkMessage.NLM_F_CREATE, body);
     }
 
-    private static void change(String what, int type, int flags, NetlinkBody body) {
+    private static void change(String operation, int type, int flags, NetlinkBody body) {
         try (NetlinkSocket socket = NetlinkSocket.route()) {
-            socket.change(what, type, flags, body);
+            socket.change(operation, type, flags, body);
         }
     }
 }

@@ -59,8 +59,8 @@ public record XdpFeatures(long bits) {
 
     /** The id of the netlink family "netdev"; 0 if the kernel has none. */
     private static int family(NetlinkSocket socket) {
-        NetlinkBody question = new NetlinkBody().numbers(CTRL_CMD_GETFAMILY).put(CTRL_ATTR_FAMILY_NAME, FAMILY);
-        return socket.get("a netlink family", GENL_ID_CTRL, question).stream()
+        NetlinkBody request = new NetlinkBody().numbers(CTRL_CMD_GETFAMILY).put(CTRL_ATTR_FAMILY_NAME, FAMILY);
+        return socket.get("a netlink family", GENL_ID_CTRL, request).stream()
                 .filter(message -> message.type() == GENL_ID_CTRL)
                 .mapToInt(message -> message.attributes(HEADER).number(CTRL_ATTR_FAMILY_ID))
                 .findFirst()

@@ -65,11 +65,11 @@ class NodeClientTest {
                     peeked.join();
                     send(exchange, "}");
                 })
-                .ask("connections");
+                .getAsync("connections");
 
         assertThat(page.peek("next")).contains("there");
         assertThat(peeked.complete(null)).isTrue();
-        assertThat(page.answer().path("connections")).hasSize(1001);
+        assertThat(page.json().path("connections")).hasSize(1001);
     }
 
     @Test
@@ -79,7 +79,7 @@ class NodeClientTest {
             send(exchange, "{" + ROWS + ",\"next\":\"there\"}");
         });
 
-        assertThat(client.ask("connections").peek("next")).contains("there");
+        assertThat(client.getAsync("connections").peek("next")).contains("there");
     }
 
     @Test
@@ -98,7 +98,7 @@ class NodeClientTest {
             send(exchange, "{}");
         });
 
-        assertThatThrownBy(() -> client.ask("connections").peek("next"))
+        assertThatThrownBy(() -> client.getAsync("connections").peek("next"))
                 .isInstanceOfSatisfying(CommandFailure.class, NodeClientTest::isUnreachable);
     }
 
@@ -148,7 +148,7 @@ class NodeClientTest {
         assertThatThrownBy(() -> client.get("status"))
                 .isInstanceOfSatisfying(CommandFailure.class, NodeClientTest::isUnreachable)
                 .hasMessageEndingWith("its process is stopped or hangs; see its log, or restart it");
-        assertThatThrownBy(() -> client.ask("status").answer()).hasMessageContaining("stopped or hangs");
+        assertThatThrownBy(() -> client.getAsync("status").json()).hasMessageContaining("stopped or hangs");
         assertThatThrownBy(() -> client.stream("trace", _ -> true)).hasMessageContaining("stopped or hangs");
         assertThatThrownBy(() -> client.post("reload")).hasMessageContaining("may still take effect");
         assertThat(thawed.complete(null)).isTrue();
