@@ -53,7 +53,7 @@ public final class HiddenSecrets {
         return whole;
     }
 
-    /** Returns a copy of the configuration tree, with {@code change} applied to the map that the path leads to. */
+    /** Returns a copy of the tree, with {@code change} applied to the map that holds the path's last key. */
     private static Object change(Object tree, List<String> path, BiConsumer<Map<Object, Object>, String> change) {
         if (!(tree instanceof Map<?, ?> section)) {
             return tree;

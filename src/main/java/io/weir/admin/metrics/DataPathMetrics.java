@@ -72,7 +72,7 @@ final class DataPathMetrics {
         });
     }
 
-    /** Adds the usage of source NAT ports. It is per target, because each target has its own pool of ports. */
+    /** Adds the usage of source NAT ports by target, because each target can use all ports of each source address. */
     private void addSourcePorts(Page page, Snapshot snapshot, Map<ProxyTarget, MetricTarget> backends) {
         MetricFamily used = page.gauge(
                 "lb_source_ports_used",

@@ -47,7 +47,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
 
     /**
      * @param hook {@code xdp}, {@code tc} or {@code egress}
-     * @param verdict what happened to the packet, named as in the metric {@code lb_verdicts_total}
+     * @param verdict what happened to the packet. Verdicts and reasons are named as in {@code lb_verdicts_total}
      * @param out the outgoing frame; null if the packet was dropped
      */
     public record PacketView(

@@ -51,6 +51,7 @@ public final class StatusRoutes {
     /** @param change whether the caller may make changes, or may only read */
     record AccessView(boolean change) {}
 
+    /** @param status always {@code ok} */
     record AliveView(String status) {}
 
     /** @param why the reason why the node is not ready; empty if it is ready */

@@ -141,7 +141,7 @@ public final class Obstacles {
                         protocol.equals("tcp") ? "invalid" : "new"));
     }
 
-    /** Returns the target's ports in nft's syntax, for the suggested rule. */
+    /** Returns the target's ports in nft's syntax, for the suggested rule. The sample packet tests only the first. */
     private static String ports(Listen listen, Endpoint target) {
         String ports = target.hasPort() ? target.portText() : listen.portsText();
         return ports.contains(",") ? "{ " + ports + " }" : ports;

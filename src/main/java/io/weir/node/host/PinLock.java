@@ -26,7 +26,10 @@ public final class PinLock implements AutoCloseable {
         this.lock = lock;
     }
 
-    /** @throws IllegalStateException if the lock is already held, by this or another process, or cannot be used */
+    /**
+     * @throws IllegalStateException if this or another process holds the lock, or the lock file cannot be used. The
+     *     message names the other process.
+     */
     public static PinLock acquire(Path pinPath) {
         requireOwn(pinPath);
         long position = position(pinPath);

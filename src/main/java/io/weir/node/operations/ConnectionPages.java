@@ -149,7 +149,7 @@ final class ConnectionPages {
                     ahead.filter(kept -> !kept.isEmpty() || kept.isComplete()).orElseGet(this::walk);
             while (positions.size() < wanted && !sorted.isEmpty()) {
                 Optional<Cursor> position = Optional.of(sorted.take());
-                // Skip duplicates, because a scan may return a flow twice. compareTo is faster than a record's equals.
+                // A scan may return a flow twice. Use compareTo, because a record's equals is slow without C2.
                 if (reached.isEmpty() || position.get().compareTo(reached.get()) != 0) {
                     positions.add(position.get());
                 }

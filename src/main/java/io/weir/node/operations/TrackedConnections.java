@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 
-/** The connections in the flow table. Flows idle past their timeout are hidden, but {@link #end} ends them too. */
+/**
+ * The connections in the flow table. A flow that is not open and has been idle beyond its timeout is neither listed nor
+ * counted, but {@link #end} ends it too.
+ */
 public final class TrackedConnections implements Connections {
 
     /** The number of flows that are ended in one call to the data path. */

@@ -337,7 +337,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 true);
     }
 
-    /** Rolls all nodes back to the parent revision, and restarts that revision's confirmation timer. Always throws. */
+    /** Rolls all nodes back to the parent revision. An unconfirmed parent gets a new timer. Always throws. */
     private void revert(Header failed, Header parent, String failures) {
         try {
             Author.as(AUTOMATIC, () -> rollback(Optional.of(parent.id()), false, parent.confirmSeconds()));
