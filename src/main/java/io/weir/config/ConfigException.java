@@ -12,6 +12,7 @@ public final class ConfigException extends RuntimeException {
     private final transient List<ConfigFinding> findings;
     private final String fileName;
 
+    /** {@code errors} must not be empty. Each is prefixed with {@code fileName}, which is empty if there is no file. */
     public ConfigException(String fileName, List<ConfigError> errors) {
         this(
                 errors.stream()
@@ -34,6 +35,7 @@ public final class ConfigException extends RuntimeException {
         return findings;
     }
 
+    /** Returns the errors in the order of the file. */
     public List<ConfigError> errors() {
         return findings.stream()
                 .map(finding -> new ConfigError(finding.path(), finding.line(), finding.message()))

@@ -92,7 +92,7 @@ public final class ConfigFile {
         return new ConfigFile(read.name, read.desired, read.lines, Optional.of(file));
     }
 
-    /** Reads a text file in UTF-8 or UTF-16. Throws {@link ConfigException} if the file is unreadable. */
+    /** Reads a text file, and detects its encoding. Throws {@link ConfigException} if the file is unreadable. */
     public static String text(Path file) {
         return text(file, MAX_BYTES);
     }

@@ -23,7 +23,8 @@ import java.util.Optional;
 
 /**
  * Parses a configuration, or a part of one, that an API client sends as JSON. It is validated like a configuration
- * file. Paths in error messages are relative to the parsed part.
+ * file. Paths in error messages are relative to the parsed part. The output of {@link ConfigTree} parses back to an
+ * equal value.
  *
  * <p>The input is a tree of maps with string keys, lists, strings, numbers, booleans, and {@code Optional.empty()} for
  * null, such as {@link ConfigTree} produces. For invalid input, every method throws a {@link ConfigException}.

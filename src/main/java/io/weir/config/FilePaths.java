@@ -47,7 +47,7 @@ public final class FilePaths {
         return errors;
     }
 
-    /** Returns the value of every setting of type {@link Path}, keyed by the name of the setting. */
+    /** Returns all file paths by setting name. They are found by type, so new settings are covered automatically. */
     static Map<String, Path> of(Settings settings) {
         Map<String, Path> found = new LinkedHashMap<>();
         collect(SETTINGS, SettingsKeys.STRUCTURE, settings, found);

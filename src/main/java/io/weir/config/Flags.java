@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The command-line options {@code --interface}, {@code --port} and {@code --target}, which define one proxy. */
+/**
+ * The command-line options {@code --interface}, {@code --port} and {@code --target}, which define one proxy. There must
+ * be at least one interface, and the target must be an address with a port.
+ */
 public record Flags(List<String> interfaces, int port, String target) {
 
     public static final String PROXY = "default";

@@ -2,7 +2,11 @@ package io.weir.model;
 
 import java.util.regex.Pattern;
 
-/** An IP prefix, such as 10.0.0.0/8. The constructor clears the host bits of the address. */
+/**
+ * An IP prefix, such as 10.0.0.0/8. The constructor clears the host bits of the address.
+ *
+ * @param prefixLength 0 to 32 for IPv4, 0 to 128 for IPv6
+ */
 public record Cidr(IpAddress address, int prefixLength) {
 
     private static final Pattern LENGTH = Pattern.compile("0|[1-9][0-9]{0,2}");

@@ -46,7 +46,7 @@ public record Flow(
         CLOSING
     }
 
-    /** The address and port of one end of a connection. The port may be 0, because UDP allows source port 0. */
+    /** The address and port of one end of a connection. The port is 0 to 65535, because UDP allows source port 0. */
     public record Peer(IpAddress address, int port) {
 
         // Written by hand for speed, because listing the flows calls this method for every flow.

@@ -11,7 +11,7 @@ public record Group(List<Target> targets) {
 
     public static final int MAX_TARGETS = 1024;
 
-    /** Weights are checked for mistyped percentages only in groups with at most this many targets. */
+    /** The largest group whose weights may have been meant as percentages. Weights are always relative. */
     public static final int MAX_PERCENT_TARGETS = 8;
 
     public Group {

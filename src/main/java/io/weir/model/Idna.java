@@ -20,7 +20,7 @@ final class Idna {
 
     private Idna() {}
 
-    /** Converts a name to lower case and Unicode NFC, and replaces ideographic full stops with ASCII dots. */
+    /** Case-folds and normalizes a name, removes ignored characters, and replaces ideographic full stops with dots. */
     static String mapped(String name) {
         String folded = IGNORED.matcher(name)
                 .replaceAll("")

@@ -35,7 +35,7 @@ public final class ProxyOption<T> {
     /** How packets reach the targets. */
     public static final ProxyOption<Mode> MODE = new ProxyOption<>("mode", Mode.NAT);
 
-    /** In {@link Mode#NAT}, whether to apply source NAT if a target's replies would otherwise bypass Weir. */
+    /** In {@link Mode#NAT}, whether to apply source NAT to clients that a target could reach directly. */
     public static final ProxyOption<Boolean> HAIRPIN = new ProxyOption<>("hairpin", false);
 
     /** The source NAT addresses. Default: {@link Settings#sourceAddresses}. With an empty list, Weir chooses them. */

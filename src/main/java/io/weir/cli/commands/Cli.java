@@ -177,7 +177,7 @@ public final class Cli {
         if (!unknown.isEmpty()) {
             throw new UnmatchedArgumentException(parsed.commandSpec().commandLine(), unknown);
         }
-        if (parsed.hasSubcommand() && !asksForHelp(parsed)) { // do not escape help text, which has colour codes
+        if (parsed.hasSubcommand() && !asksForHelp(parsed)) { // help text is trusted and has colour codes
             CommandLine line = parsed.commandSpec().commandLine();
             line.setOut(ControlCharacters.escaping(line.getOut()));
             line.setErr(ControlCharacters.escaping(line.getErr()));

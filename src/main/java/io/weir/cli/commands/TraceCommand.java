@@ -100,6 +100,7 @@ final class TraceCommand extends NodeCommand {
         return ExitCode.DONE;
     }
 
+    /** Handles one event, and returns whether to continue. */
     private boolean handle(JsonNode event) {
         try {
             // Open the pcap file only after the node has accepted this trace. Otherwise we could truncate a file that

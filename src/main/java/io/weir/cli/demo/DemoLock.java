@@ -15,7 +15,10 @@ final class DemoLock implements AutoCloseable {
         this.lock = lock;
     }
 
-    /** Acquires the lock. Throws {@link DemoFailure} if another demo is running, or the lock file is unusable. */
+    /**
+     * Acquires the lock, which is released by {@link #close} or when the process ends. Throws {@link DemoFailure} if
+     * another demo is running, or the lock file is unusable.
+     */
     static DemoLock acquire(LockFile file) {
         try {
             Optional<LockFile.Held> lock = file.tryLock(0);

@@ -58,7 +58,7 @@ final class DemoProcess implements AutoCloseable {
         }
     }
 
-    /** Waits for a line that matches. Fails with the last output if the process ends first or timed out. */
+    /** Waits for a line that matches. Fails with the last output if the process ends first or the wait times out. */
     String await(Predicate<String> wanted) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
         try {

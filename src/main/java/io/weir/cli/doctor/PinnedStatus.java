@@ -66,8 +66,8 @@ public final class PinnedStatus {
     }
 
     /**
-     * Lists the host settings that block traffic. This check needs the copy of the configuration that a running node
-     * keeps on disk, so the list is empty if no node is running.
+     * Lists the host settings that block traffic. This check needs the copy of the configuration that a node keeps on
+     * disk. The node removes that copy when it stops cleanly, and the list is then empty.
      */
     private static List<String> obstacles(Path pinPath, Image image) {
         if (!Files.isReadable(ReloadRecord.configuration(ReloadRecord.of(pinPath)))) {

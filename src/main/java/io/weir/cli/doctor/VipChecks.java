@@ -41,7 +41,7 @@ public final class VipChecks {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** How often to poll for an ARP reply. The polls last long enough for the kernel to repeat its ARP request. */
+    /** The number of polls for an ARP reply. They last long enough for the kernel to repeat its ARP request. */
     private static final int ANSWER_POLLS = 12;
 
     private final NetworkdChecks networkd = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);

@@ -28,7 +28,7 @@ public final class DrainRows {
         }
     }
 
-    /** Describes what the drains are waiting for: open connections, and peers that have not reported a count yet. */
+    /** Describes the drains' largest count of open connections, and the peers that have not reported a count yet. */
     public static String remaining(List<DrainView> drains) {
         long remaining =
                 drains.stream().mapToLong(DrainView::currentConnections).max().orElse(0);

@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Terminal implements AutoCloseable {
 
+    // These are xterm control sequences, which compatible terminals also support.
     private static final String ENTER_PAGE = "\u001b[?1049h\u001b[?25l";
 
     private static final String LEAVE_PAGE = "\u001b[?25h\u001b[?1049l";

@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The file {@code /etc/weir/addresses}, which lists the VIPs of a node without a peer. The systemd unit passes the file
- * to {@code ip -batch} before each start.
+ * The file {@code /etc/weir/addresses}, which lists the VIPs and source addresses that Weir adds to this host. The
+ * systemd unit passes the file to {@code ip -batch} before each start.
  */
 final class AddressFile {
 

@@ -234,7 +234,10 @@ final class HaproxyPool {
         }
     }
 
-    /** Converts a per-server HAProxy option to a per-proxy key. All servers must match the first server's value. */
+    /**
+     * Converts a per-server HAProxy option to a per-proxy key. All servers must match the first server's value. An
+     * empty value omits the key.
+     */
     private void setForAllServers(String key, Function<Map<String, String>, String> value) {
         String first = servers.values().stream().findFirst().map(value).orElse("");
         servers.forEach((server, options) -> {

@@ -71,7 +71,7 @@ final class ImportedText {
         }
     }
 
-    /** Generates the file, with the additional settings in {@code further} (values in EDN). */
+    /** Generates the file, with the additional settings in {@code extraSettings} (values in EDN). */
     String text(Map<String, String> extraSettings) {
         List<Remarks.Remark> general = new ArrayList<>();
         Map<Draft.Service, List<Remarks.Remark>> remarks = new IdentityHashMap<>();

@@ -14,6 +14,7 @@ final class Server {
 
     final Directive origin;
     String name = "";
+    /** An IP address or a DNS name. */
     String host = "";
     /** The port. 0 means the port that the client connected to, plus {@link #portOffset}. */
     int port;

@@ -158,7 +158,7 @@ final class ConfigurationDraft {
         return String.join("\n                    ", lines);
     }
 
-    /** Returns a target's port keys. With several listener ports, the target gets only a health check port. */
+    /** Returns a target's port keys. With several listener ports, a target without a port is checked on the first. */
     private static String port(Endpoint target, SetupRequest request) {
         if (target.hasPort()) {
             return " :port " + target.port();

@@ -46,7 +46,10 @@ public final class Setup {
         return own.isEmpty() ? ofPeer : ofPeer.replaceFirst(":source-addresses \\[[^]]*]", own);
     }
 
-    /** Extracts the {@code weir setup} options from the comment in a generated file; empty for a hand-written file. */
+    /**
+     * Extracts the {@code weir setup} options from the comment in a generated file; empty for a hand-written file. The
+     * options list every node as a peer, including the node that generated the file.
+     */
     public static Optional<List<String>> optionsIn(String configuration) {
         return configuration
                 .lines()
