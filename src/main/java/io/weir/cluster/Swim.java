@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>The small member table is sent to one node every second, so that joining and returning nodes are found quickly.
- * {@code :push-pull-interval-ms} does not change this interval.
+ * {@code :push-pull-interval-ms} does not change this interval. That setting applies to shared target state.
  */
 final class Swim implements AutoCloseable {
 

@@ -58,7 +58,10 @@ sealed interface FlowFrame {
     /** Carries the flow count and checksum of each hash bucket, so that the receiver can locate a mismatch. */
     record BucketSums(Head head, int[] counts, long[] sums) implements OwnerFrame {}
 
-    /** Announces that the sender has disabled flow replication. This holds until it sends a {@link Hello}. */
+    /**
+     * Announces that the sender has disabled flow replication and wants no flows. This holds until it sends a {@link
+     * Hello}. The frame belongs to no stream.
+     */
     record Silence(Head head) implements OwnerFrame {
 
         static final Silence FRAME = new Silence(new Head(0, 0, 0));

@@ -11,7 +11,10 @@ public interface OwnFlows {
     /** Looks up the flow with the same protocol, client and VIP as the given one. Its target may differ. */
     Optional<FlowRecord> find(FlowRecord flow);
 
-    /** Starts probing the ends of all idle TCP flows, to detect connections that were closed through another node. */
+    /**
+     * Starts probing the ends of all idle TCP flows, to detect connections that were closed through another node. Does
+     * not wait for the replies.
+     */
     void probeIdle();
 
     long count();

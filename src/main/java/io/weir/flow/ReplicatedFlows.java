@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  * nodes, both keep the flow, and resend it at growing intervals to compare their packet times. If the peer closes a
  * flow that this node still forwards, this node resends the flow to the peer.
  *
- * <p>This class keeps a hash of each reported flow, for up to twice as many flows as the replica table holds. A peer
+ * <p>This class keeps a hash of each reported flow, even if the replica table is full, up to twice its capacity. A peer
  * that reports more flows counts as out of sync, and the excess is not requested until it has fewer flows.
  */
 final class ReplicatedFlows {

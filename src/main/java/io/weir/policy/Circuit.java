@@ -47,12 +47,12 @@ public sealed interface Circuit {
      * The circuit is open, so the target gets no new connections.
      *
      * @param held whether the operator opened the circuit, in which case only the operator can close it
-     * @param usual the target's normal load, estimated from its connection count shortly before the circuit opened
+     * @param usual the target's normal load, taken from the connections in the error window when the circuit opened
      * @param why a human-readable reason
      */
     record Open(long since, boolean held, long usual, String why) implements Circuit {}
 
-    /** @param usual the target's normal load, estimated from its connection count shortly before the circuit opened */
+    /** @param usual the target's normal load, taken from the connections in the error window when the circuit opened */
     record HalfOpen(Trial trial, long usual) implements Circuit {}
 
     sealed interface Event {

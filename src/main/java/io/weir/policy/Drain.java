@@ -109,7 +109,7 @@ public sealed interface Drain {
         };
     }
 
-    /** Whether this drain was started automatically, to keep a target idle after a failover to a backup target. */
+    /** Whether this drain keeps a target idle after a failover. Such a drain is automatic and has no timeout. */
     default boolean isFailover() {
         return withholdsWeight() && course().timeout().isZero();
     }

@@ -162,8 +162,8 @@ public final class Weights {
 
     /**
      * Scales the weights so that they add up to {@code whole}. If {@code whole} is small, each weight is rounded
-     * separately, so that equal targets stay equal. For example, the weights 1 1 1 become 2 0 2, not 2 0 1, when the
-     * middle target is excluded.
+     * separately, so that equal targets stay equal, and the sum may differ. For example, the weights 1 1 1 become 2 0
+     * 2, not 2 0 1, when the middle target is excluded.
      */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {

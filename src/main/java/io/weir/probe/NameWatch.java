@@ -165,7 +165,7 @@ public final class NameWatch implements AutoCloseable {
                 () -> Optional.ofNullable(watched.get(host)).map(entry -> entry.first.minimalCompletionStage()));
     }
 
-    /** Looks a name up now, unless a lookup is already running. Returns empty if the name is not watched. */
+    /** Looks a name up now, or returns the result of a running lookup. Returns empty if the name is not watched. */
     public Optional<CompletionStage<NameStatus>> resolveNow(String host) {
         return runner.locked(() -> {
             if (runner.isClosed()) {

@@ -64,7 +64,7 @@ public final class ProcessReaper implements AutoCloseable {
         return closed;
     }
 
-    /** Kills all programs and their children, including programs that are still running. */
+    /** Kills all programs and their children before it returns, including programs that are still running. */
     @Override
     public void close() {
         synchronized (this) {

@@ -48,7 +48,7 @@ public interface DataPathCounts {
         return Map.of();
     }
 
-    /** The connection counts by proxy and target. Targets that never had a connection are omitted. */
+    /** The connection counts by proxy and target. Pairs that never had a connection are omitted. */
     Map<Place, Connections> connections();
 
     /** The packet count for each verdict and reason, including zeros. */

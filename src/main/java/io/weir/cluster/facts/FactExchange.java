@@ -300,7 +300,7 @@ public final class FactExchange {
         });
     }
 
-    /** Handles a frame, and returns false if it is malformed. Frames from non-members are ignored. */
+    /** Handles a frame, and returns false if it is malformed. A non-member is ignored, because it will retry. */
     public boolean received(NodeId from, byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (peers.isUp(from)) {

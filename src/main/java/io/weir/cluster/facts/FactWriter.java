@@ -50,7 +50,7 @@ final class FactWriter {
     /** Maximum length of an error or reason in bytes. Longer texts are truncated. */
     static final int MAX_TEXT_BYTES = 240;
 
-    /** An upper bound for the bytes of one list element: 64-byte names, an address, two timestamps and a text. */
+    /** An upper bound for the bytes of a list element: 64-byte names, an address with zone, two times and a text. */
     private static final int MAX_MEMBER_BYTES = 800;
 
     private static final int HEAD = 4;

@@ -25,7 +25,7 @@ record Dialer(IpAddress bind, LinkContext context) {
         return callee.text(context.handler());
     }
 
-    /** @throws IOException if the peer cannot be reached or fails the handshake */
+    /** @throws IOException if the peer cannot be reached or fails the handshake. A failed handshake is counted */
     DialedConnection dial(DialTarget callee, LinkKind kind) throws IOException {
         PeerAddress address = callee.address();
         InetSocketAddress remote = address.resolve();

@@ -353,7 +353,7 @@ public final class Agreement {
                 isCatchingUp());
     }
 
-    /** Whether this node will soon get newer revisions from a peer. Always false if it has refused a revision. */
+    /** Whether a peer has newer revisions. False if this node has refused a revision, as it may never catch up. */
     private boolean isCatchingUp() {
         int newest = replica.history().head().map(Header::number).orElse(0);
         return replica.refusal().isEmpty()

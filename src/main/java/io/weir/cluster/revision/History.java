@@ -129,7 +129,7 @@ public record History(Map<String, Header> all) {
      * Whether a revision may be an ancestor of the winning branch. A damaged or pruned file can hide the link between
      * the two. Nodes that were offline still have old revisions, so any revision counts as an ancestor if its number is
      * lower than all numbers in the branch. There is one exception: the branch has the full number of kept revisions,
-     * and the revision was created later than the oldest of them.
+     * and the revision has a parent and was created later than the oldest of them.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();

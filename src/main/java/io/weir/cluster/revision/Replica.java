@@ -153,7 +153,10 @@ public final class Replica {
         tidy();
     }
 
-    /** Lists the revisions to try, newest first. An unconfirmed revision is left out once its deadline has passed. */
+    /**
+     * Lists the revisions to try, newest first. An unconfirmed revision is left out once its deadline has passed, even
+     * if its rollback has failed.
+     */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {
             Header head = history.head().orElseThrow();

@@ -87,7 +87,10 @@ final class HealthFold {
                 now);
     }
 
-    /** Marks new targets as unchecked, so that they get no connections before their first health check. */
+    /**
+     * Marks new targets as unchecked, so that they get no connections before their first health check. The state must
+     * have a configuration.
+     */
     static CheckResults withUnchecked(State state, Set<ProxyTarget> added) {
         Desired desired = state.desired().orElseThrow();
 

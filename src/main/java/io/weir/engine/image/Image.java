@@ -48,7 +48,10 @@ public record Image(
         return used;
     }
 
-    /** The position of one Maglev table in the array of all tables. {@link #EMPTY} stands for "no table". */
+    /**
+     * The position of one Maglev table in the array of all tables. {@link #EMPTY} stands for "no table". An image never
+     * contains that value, because a group without targets has no entry.
+     */
     public record Slice(int offset, int size) {
         public static final Slice EMPTY = new Slice(0, 0);
     }
@@ -178,7 +181,7 @@ public record Image(
             this(timeouts, events, totals, seed, limits, 0, HashKey.NONE, Set.of(), Map.of(), Map.of());
         }
 
-        /** Returns a copy with new values for three fields. Each of these fields has its own BPF map. */
+        /** Returns a copy with new values for three fields. They are stored outside the settings map. */
         public Parameters with(
                 Set<Integer> interfaces, Map<Integer, Integer> connections, Map<Integer, Set<Integer>> retiring) {
             return new Parameters(

@@ -128,7 +128,7 @@ public record Ids(
     }
 
     /**
-     * @param bits the port's {@link PortBits}. If a target has the same port number, the bits for targets are set too
+     * @param bits the port's {@link PortBits}. The bits for targets are set too if a target has no configured port
      * @param targets the indices of the targets that may have flows from this port
      * @param idleSince when the port's last listener was removed, or {@link #IN_USE}
      */

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /**
  * The desired map contents, with the intermediate results from which they were computed. The next update reuses the
- * results for all unchanged parts of the configuration, so its cost depends only on the size of the change.
+ * results for all unchanged parts of the configuration, so its cost depends mainly on the size of the change.
  *
  * @param basis the state from which the map contents were computed
  * @param parts the results for each proxy, in configuration order

@@ -19,8 +19,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Checks whether a configuration fits into the BPF maps, by computing the map contents as if all of its interfaces
- * existed. Simply adding up sizes would not work, because Maglev tables are shared, and shrink when space is short.
+ * Checks whether a configuration fits into the BPF maps. It computes the map contents for an empty data path, as if all
+ * configured interfaces existed. Simply adding up sizes would not work, because Maglev tables are shared, and shrink
+ * when space is short.
  */
 public final class TrialPlan {
 

@@ -45,7 +45,7 @@ final class Explainer {
             Map.entry(
                     "reply_taken",
                     "the client's port has a connection to the same target through another listener; another client port would work"),
-            Map.entry("target_full", "all targets have reached :max-connections"),
+            Map.entry("target_full", "the client's possible targets have reached :max-connections"),
             Map.entry("source_limited", "the client has exceeded :rate-limits :per-source"),
             Map.entry("target_limited", "the target has exceeded :rate-limits :per-backend"),
             Map.entry("no_source_port", Failure.NO_PORT.meaning()),
