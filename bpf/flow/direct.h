@@ -115,7 +115,7 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 
 	if (!settings || !tcp)
 		return false;
-	/* The flow is still waiting for a SYN-ACK, so a non-SYN packet with data must be from another connection. */
+	/* An answer to a SYN has no data, so a non-SYN packet with data is taken to be from another connection. */
 	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
 		return true;
 	key = packet->key;

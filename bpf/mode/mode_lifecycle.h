@@ -40,7 +40,7 @@ static __always_inline bool mode_reaches(__u32 flags, const struct target *targe
 	return target && (target->family == family || (flags & SERVICE_TUNNEL && target->family));
 }
 
-/* Whether a target's replies to this client would pass through the data path. "flags" are the listener's flags. */
+/* Whether a target's replies can reach this client. "flags" are the listener's flags. */
 static __always_inline bool mode_can_answer(__u32 flags, const struct target *target, const __be32 *client)
 {
 	return nat_can_answer(target, client) || flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN);
@@ -269,8 +269,8 @@ static __always_inline bool mode_reply_confirms(hook_context *context, const str
 }
 
 /*
- * Whether a target's packet acknowledges the client's FIN. The result only decides whether a new SYN may replace the
- * flow at once. A SYN must never replace an SNI-routed (spliced) flow at once, so the result for such a flow is false.
+ * Whether a target's packet acknowledges the client's FIN. This is not tracked for an SNI-routed (spliced) flow,
+ * because only a completed handshake can replace such a flow.
  */
 static __always_inline bool mode_acknowledges_fin(hook_context *context, const struct packet *packet,
 						  const struct flow *flow)

@@ -37,7 +37,7 @@
 
 /* The bits of flow.answered after a flow with a PROXY header has been confirmed. */
 #define GUARD_FIN_AGE 0x7f /* 1 + the flow's age in seconds when the target sent its FIN; 0: not known */
-#define GUARD_FIN_TRUSTED 0x80 /* set if the target's ACK of the client's FIN can be recognized reliably */
+#define GUARD_FIN_TRUSTED 0x80 /* if the target closes last, the flow will get FLOW_CLOSED_BY_TARGET */
 
 static __always_inline __u32 age_seconds(const struct flow *flow, const struct settings *settings)
 {
@@ -81,8 +81,8 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 /*
  * Records a client's FIN. Call this function before the FIN is applied to the flow. If the target closes last, its
  * close is recognized by its ACK of the client's FIN. This method is reliable only if all of the client's FINs had the
- * same sequence number and the flow is not SYN-proxied (spliced). GUARD_FIN_TRUSTED records whether both conditions
- * hold.
+ * same sequence number and the flow is not SYN-proxied (spliced). GUARD_FIN_TRUSTED is set if both conditions hold, or
+ * if the target sent its FIN first.
  */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {

@@ -161,7 +161,7 @@ static __always_inline void hop_resolve(hook_context *context, const struct pack
 		hop_to_link_local(context, rewrite->target, &rewrite->hop);
 		return;
 	}
-	/* Detect local destinations first, because the route lookup would not distinguish them from a missing route. */
+	/* On the loopback interface, the route lookup cannot tell a local destination from a missing route. */
 	if (address_is_loopback(family, fib.ipv6_dst) ||
 	    (packet->interface == LOOPBACK_INTERFACE && is_own_address(family, fib.ipv6_dst))) {
 		hop_to_stack(&rewrite->hop, REASON_LOCAL_TARGET);

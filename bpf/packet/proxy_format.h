@@ -117,7 +117,8 @@ static __always_inline __u32 append_v2(struct answer *answer, __u32 at, const st
 	const bool v4 = entry->flow.family == FAMILY_V4;
 
 	/*
-	 * These 16 bytes hold the signature, the version and command, the family and protocol, and the address length.
+	 * These 16 bytes hold the signature, version 2 with the command PROXY, the family with the protocol TCP, and
+	 * the length of the rest.
 	 */
 	at = append(answer, at, &(__be64){ bpf_cpu_to_be64(0x0d0a0d0a000d0a51) }, 8);
 	at = append(answer, at, &(__be64){ bpf_cpu_to_be64(v4 ? 0x5549540a2111000c : 0x5549540a21210024) }, 8);

@@ -25,8 +25,8 @@ __noinline bool is_rejected(struct packet *packet, enum reason reason)
 	if (is_always_answered(reason))
 		return true;
 	/*
-	 * Always answer local clients. A connection to "localhost" may try ::1 first, and falls back to 127.0.0.1 only
-	 * after an error.
+	 * Answer a loopback client in these three cases. A connection to "localhost" may try ::1 first, and falls
+	 * back to 127.0.0.1 only after an error.
 	 */
 	if (packet &&
 	    (reason == REASON_NO_TARGET_OF_FAMILY || reason == REASON_DENIED || reason == REASON_OWN_CLIENT) &&

@@ -47,7 +47,7 @@ public final class Libbpf {
     private static void catchLog() {
         try {
 
-            // The callback's third argument is a va_list, which both x86-64 and arm64 pass as a pointer.
+            // The third argument is a va_list, passed as a pointer: x86-64 has an array, arm64 a struct over 16 bytes.
             FunctionDescriptor signature = FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, ADDRESS);
             MethodHandle print = MethodHandles.lookup().findStatic(Libbpf.class, "print", signature.toMethodType());
             MemorySegment callback = Linker.nativeLinker().upcallStub(print, signature, Arena.global());

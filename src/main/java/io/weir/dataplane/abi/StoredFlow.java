@@ -115,7 +115,10 @@ public final class StoredFlow {
         return FlowState.of(getInt(FlowAbi.Flow.STATE));
     }
 
-    /** Whether the flow is established, and has seen neither an RST nor both FINs. Matches {@code is_open()} in C. */
+    /**
+     * Whether the flow is established, and has seen neither an RST nor both FINs. A TCP flow that is idle past its
+     * timeout still counts. Matches {@code is_open()} in {@code bpf/flow/state.h}.
+     */
     public boolean isOpen() {
         FlowState state = state();
         int flags = getInt(FlowAbi.Flow.FLAGS);

@@ -21,7 +21,10 @@ import java.util.Set;
  */
 public final class TcHook {
 
-    /** The fixed priority that identifies Weir's TC filters. Other programs are unlikely to use this value. */
+    /**
+     * The priority that identifies Weir's TC filters. Other programs are unlikely to use this value. One value is
+     * enough, because an interface has only one data path.
+     */
     private static final int PRIORITY = 0x5765;
 
     private static final int HANDLE = 1;

@@ -37,8 +37,8 @@ public enum DelayInterfaces {
     }
 
     /**
-     * Creates the veth pair with IP forwarding enabled on its first interface, unless such a pair exists. Returns the
-     * index of the first interface.
+     * Creates and records the veth pair with IP forwarding enabled on its first interface, unless such a pair exists.
+     * Returns the index of the first interface.
      */
     public int openForwarding(HostRecord record) {
         String name = name(record, number);

@@ -25,7 +25,7 @@ public final class PinDirectory {
 
     private static final String LINKS = "links";
 
-    /** The name of the marker that shows that TC filters are attached. It has the format of a link's name. */
+    /** The marker for attached TC filters. It is named like a link, with a hook name that no version uses. */
     private static final String FILTERS = "tc-filters@clsact";
 
     private final Path root;

@@ -229,7 +229,7 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Loads a BPF object with at most one of its programs. {@code take} extracts the handles that the caller needs,
+     * Loads a BPF object with at most one of its programs. {@code extract} returns the handles that the caller needs,
      * before the object is closed.
      */
     private <T> T load(String name, Optional<String> wanted, Function<BpfObject, T> extract) {

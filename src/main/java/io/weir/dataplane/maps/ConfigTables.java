@@ -17,7 +17,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** The maps that hold the configuration. An {@link Image} is their content as Java objects. */
+/** The configuration maps, which the engine's thread writes. An {@link Image} is their content as Java objects. */
 public final class ConfigTables implements AutoCloseable {
 
     private final TargetTable targets;

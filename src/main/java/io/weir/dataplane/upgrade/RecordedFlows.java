@@ -61,7 +61,10 @@ final class RecordedFlows implements EarlierFlows {
         return isCurrentLayout(record) || SECOND_RELEASE.matcher(fields).matches();
     }
 
-    /** Accepts this build's layout and the third release's. The latter lacks only the alias field {@code probes}. */
+    /**
+     * Accepts this build's layout and the third release's. The latter lacks only the field {@code probes}, which shares
+     * its byte with {@code owner} and is not copied.
+     */
     private static boolean isCurrentLayout(Layout record) {
         Layout current = FlowAbi.Flow.LAYOUT;
         return record.equals(current)

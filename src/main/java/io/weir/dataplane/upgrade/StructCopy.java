@@ -53,7 +53,7 @@ final class StructCopy {
         return new StructCopy(pieces);
     }
 
-    /** Whether a field is a little-endian number in both layouts. A byte array, such as a 24-bit number, qualifies. */
+    /** Whether a field is a little-endian number. The new layout may store it as a byte array, e.g. for 24 bits. */
     private static boolean isResized(Btf.Field old, Field field) {
         return old.struct().isEmpty()
                 && old.count() == 1

@@ -25,7 +25,7 @@ public final class LockFile {
     private final Path file;
     private final Path former;
 
-    /** The lock file is never closed: closing any descriptor of a file drops all of the process's locks on it. */
+    /** The file stays open, because closing any of its descriptors drops all of this process's locks (fcntl(2)). */
     private @Nullable FileChannel opened;
 
     private @Nullable FileChannel formerOpened;

@@ -21,7 +21,10 @@ public final class NetworkChanges implements AutoCloseable {
     private static final int SO_RCVBUF = 8;
     private static final int RECEIVE_BYTES = 1 << 20;
 
-    /** The netlink multicast groups for links, neighbours, addresses, routes and netconf (the forwarding setting). */
+    /**
+     * The netlink multicast groups: RTMGRP_LINK, NEIGH, IPV4_IFADDR, IPV4_ROUTE, IPV6_IFADDR and IPV6_ROUTE. The last
+     * two bits are RTNLGRP_IPV4_NETCONF and IPV6_NETCONF, which report changes of the forwarding setting.
+     */
     private static final int GROUPS = 0x1 | 0x4 | 0x10 | 0x40 | 0x100 | 0x400 | 1 << 23 | 1 << 24;
 
     private static final NativeFunction OPTION =
