@@ -37,7 +37,7 @@ enum order_work {
 	ORDER_PUT = 1,	   /* stores a replica of a peer's flow (FLOW_SHADOWED) */
 	ORDER_REMOVE = 2,  /* removes the replica of a peer's flow that has ended */
 	ORDER_CLAIM = 3,   /* turns the replica of a dead peer's flow into this node's own flow */
-	ORDER_TURN = 4,    /* assigns a replicated flow to another peer, which also forwards that flow */
+	ORDER_TURN = 4,    /* changes the owner of a replicated flow to another peer that has reported the same flow */
 	ORDER_END = 5,	   /* ends one of this node's flows at an operator's request */
 	ORDER_ADOPT = 6,   /* during an upgrade, inserts a flow that was copied from the old flow table */
 	ORDER_PROBE_ALL = 7, /* schedules keepalive probes for all idle TCP flows of this node, see flow/probe.h; the command's flow is ignored */

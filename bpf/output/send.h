@@ -77,9 +77,11 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
 
 /*
  * Whether a packet for this host must be redirected to the loopback interface, because Linux would refuse it on any
- * other interface. There are two cases. In the first, the destination is ::1, and IPv6 has no route_localnet (RFC 4291
- * section 2.5.3). In the second, the source is a local address. The source is the VIP if this host is the client. It is
- * a full-NAT source address if a peer's flow leads to a server on this host.
+ * other interface. There are two cases:
+ *
+ * - The destination is ::1. IPv6 has no route_localnet (RFC 4291 section 2.5.3).
+ * - The source is a local address: the VIP if this host is the client, or a full-NAT source address if a peer's flow
+ *   leads to a server on this host.
  */
 static __always_inline bool needs_loopback(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {

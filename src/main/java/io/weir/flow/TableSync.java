@@ -54,7 +54,7 @@ final class TableSync implements AutoCloseable {
         return more;
     }
 
-    /** Whether no peer receives flows from this scan, so that it only corrects the {@link OwnFlowIndex}. */
+    /** A scan without peers sends no flows. Such a scan only corrects the {@link OwnFlowIndex}. */
     boolean hasNoPeers() {
         return peers.isEmpty();
     }

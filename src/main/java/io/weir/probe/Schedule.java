@@ -23,7 +23,7 @@ final class Schedule<K> {
     /** The minimum time between the first runs of new tasks. At most 2,000 new tasks start per second. */
     private static final Duration MIN_SPACING = Duration.ofNanos(500_000);
 
-    /** The step between the phases of tasks. Its multiples modulo 1 are spread evenly for any number of tasks. */
+    /** Each new task starts this fraction of an interval after the previous one, which spreads tasks evenly. */
     private static final double GOLDEN_RATIO = 0.618_033_988_749_894_9;
 
     private final Map<K, Entry<K>> entries = new HashMap<>();

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  * messages can make a node do that expensive work.
  *
  * <p>The session keys are derived from the shared key, the secret of the two X25519 keys and the hash of all messages.
- * The private keys are discarded after the handshake; without one of them, recorded sessions cannot be decrypted.
+ * Both private keys are discarded after the handshake, so recorded sessions cannot be decrypted later.
  */
 record KeyExchange(
         ClusterKey shared,
