@@ -105,25 +105,43 @@ static __always_inline bool is_for_own_socket(hook_context *context, const struc
 					     state != BPF_TCP_LISTEN && state != BPF_TCP_TIME_WAIT;
 }
 
-/* Whether a target's TCP packet that matches a flow really belongs to a connection that bypasses the VIP. */
-__noinline bool is_direct_reply(hook_context *context, struct packet *packet)
+/* Whether a target's TCP packet belongs to a recorded connection that bypasses the VIP, or to a socket of this host. */
+static __always_inline bool matches_direct_connection(hook_context *context, struct packet *packet,
+						      const struct tcphdr *tcp)
 {
 	const struct settings *settings = settings_find();
-	const struct tcphdr *tcp = packet ? tcp_header(context, packet) : NULL;
 	const struct direct_connection *known;
 	struct flow_key key;
 
-	if (!settings || !tcp)
+	if (!settings)
 		return false;
-	/* An answer to a SYN has no data, so a non-SYN packet with data is taken to be from another connection. */
-	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
-		return true;
 	key = packet->key;
 	known = bpf_map_lookup_elem(&direct_connections, &key);
 	if (!known ||
 	    elapsed(known->seen, jiffies()) > (known->is_closing ? settings->closing_timeout : settings->tcp_retention))
 		return is_for_own_socket(context, packet, &key);
 	return !(packet->tcp_flags & TCP_SYN) || bpf_ntohl(tcp->ack_seq) == known->syn_acknowledgment;
+}
+
+/* Whether a target's TCP packet that matches a flow really belongs to a connection that bypasses the VIP. */
+__noinline bool is_direct_reply(hook_context *context, struct packet *packet)
+{
+	const struct tcphdr *tcp = packet ? tcp_header(context, packet) : NULL;
+
+	if (!tcp)
+		return false;
+	/* An answer to a SYN has no data, so a non-SYN packet with data is taken to be from another connection. */
+	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
+		return true;
+	return matches_direct_connection(context, packet, tcp);
+}
+
+/* Like is_direct_reply(), but for a deleted flow. Its target may still be sending data, so data proves nothing. */
+__noinline bool is_direct_reply_after_deletion(hook_context *context, struct packet *packet)
+{
+	const struct tcphdr *tcp = packet ? tcp_header(context, packet) : NULL;
+
+	return tcp && matches_direct_connection(context, packet, tcp);
 }
 
 #endif

@@ -38,6 +38,18 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
+    void a_target_that_sends_data_on_a_deleted_flow_is_reset(Family family) {
+        run(family, story -> {
+            story.handshake();
+            delete(story);
+
+            Packet data = story.tcp(TARGET, CLIENT, ACK);
+            story.target(data).answered(Reason.ENDED, Translated.reset(data));
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
     void a_half_closed_connection_is_reset_after_its_flow_is_deleted(Family family) {
         run(family, story -> {
             story.handshake();
