@@ -96,7 +96,7 @@ final class ServerName {
         refuseIf(label.startsWith("xn--"), "is partly encoded; write each label in Unicode or as xn--…");
         refuseIf(
                 Idna.mixesDirections(label),
-                "mixes left-to-right and right-to-left text; use one direction in each label");
+                "mixes left-to-right and right-to-left text; write each label in one direction");
         return "xn--" + Punycode.encode(label);
     }
 
