@@ -12,6 +12,7 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
+import io.weir.engine.loop.Outbox;
 import io.weir.model.Change;
 import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
@@ -53,7 +54,7 @@ abstract class ReloadFixture {
     Path directory;
 
     final MemoryDataplane dataplane = new MemoryDataplane();
-    private final Engine engine = new Engine(dataplane, index -> 0, TargetCounters.NONE).start();
+    private final Engine engine = new Engine(dataplane, index -> 0, TargetCounters.NONE, Outbox.NONE).start();
     final Operations operations = new EngineOperations(engine, new NoProbes(), () -> {});
     private final ReloadCounts counts = new ReloadCounts(0);
     final Metrics metrics = new Metrics(

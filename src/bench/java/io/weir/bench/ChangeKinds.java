@@ -8,6 +8,7 @@ import io.weir.LoadBalancer;
 import io.weir.bench.AdminCalls.Call;
 import io.weir.config.ConfigFile;
 import io.weir.config.ConfigTree;
+import io.weir.config.keys.GroupKind;
 import io.weir.config.schema.Keyword;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
@@ -116,7 +117,7 @@ final class ChangeKinds {
     }
 
     private static Call put(String path, Group group) {
-        return new Call("PUT", path, json(ConfigTree.of(group)));
+        return new Call("PUT", path, json(GroupKind.ANY.write(group)));
     }
 
     private static Call delete(String path) {

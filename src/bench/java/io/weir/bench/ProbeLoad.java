@@ -4,6 +4,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
+import io.weir.policy.HealthTrack.Status;
 import io.weir.probe.CheckResult;
 import io.weir.probe.HealthChecks;
 import io.weir.probe.HealthProber;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
@@ -61,7 +63,7 @@ final class ProbeLoad implements HealthProber.Sink {
         }
         try (HealthChecks checks = new HealthChecks();
                 HealthProber prober = new HealthProber(load, checks).start()) {
-            prober.setTargets(targets);
+            prober.setTargets(targets, Set.of(), _ -> Status.UNKNOWN);
             TimeUnit.SECONDS.sleep(WARM_UP_SECONDS);
             long cpu = cpu();
             long start = System.nanoTime();

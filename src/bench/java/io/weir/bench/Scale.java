@@ -74,7 +74,7 @@ final class Scale implements Part {
         int size = TableSize.choices(weights).getFirst();
         double[] millis = timed(effort.rounds(), i -> {
             weights[i % weights.length] = 2 + i % 3;
-            Maglev.slots(targets, weights, size);
+            Maglev.slots(Maglev.names(targets), weights, size);
         });
         Row row = Row.of("table of " + targets.size() + " targets, " + size + " slots", "ms", "weir", millis);
         rows.accept(row.with(Goal.atMost("weir", row.median("weir"), 20)));

@@ -21,6 +21,7 @@ import io.weir.dataplane.flows.ShadowTable;
 import io.weir.dataplane.flows.ShadowTables;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.Counters;
+import io.weir.dataplane.maps.LoadedObjects;
 import io.weir.dataplane.maps.PortIndex;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.dataplane.maps.SourceTable;
@@ -99,7 +100,7 @@ final class WeirTables implements AutoCloseable {
     private WeirTables(Sizes sizes, Wire wire, int protocol) {
         this.protocol = protocol;
         this.sizes = sizes;
-        this.objects = BpfObjects.load(ObjectFiles.shipped(), sizes, Map.of());
+        this.objects = LoadedObjects.load(ObjectFiles.shipped(), sizes, Map.of());
         this.wire = wire;
         writeSettings();
         writeLinks();

@@ -54,10 +54,6 @@ public final class HttpError extends RuntimeException {
         return status;
     }
 
-    public String code() {
-        return code;
-    }
-
     public HttpError withHeader(String name, String value) {
         return new HttpError(status, code, String.valueOf(getMessage()), details, Map.of(name, value));
     }

@@ -3,7 +3,6 @@ package io.weir.cli;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -50,10 +49,6 @@ public record StatusView(
     public record ListenerView(String address, String protocol, SortedMap<String, Double> targets) {
         public ListenerView {
             targets = Collections.unmodifiableSortedMap(new TreeMap<>(targets));
-        }
-
-        public ListenerView(String address, String protocol, Map<String, Double> targets) {
-            this(address, protocol, new TreeMap<>(targets));
         }
     }
 

@@ -2,7 +2,6 @@ package io.weir.config;
 
 import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.PlainTree;
-import io.weir.config.keys.ControlKeys;
 import io.weir.config.keys.GroupKind;
 import io.weir.config.keys.HealthCheckKeys;
 import io.weir.config.keys.ProxyKeys;
@@ -10,7 +9,6 @@ import io.weir.config.keys.RouteKeys;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Reader;
 import io.weir.config.schema.Value;
-import io.weir.model.ControlPlane.RateLimits;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
 import io.weir.model.Listen;
@@ -65,10 +63,6 @@ public final class ConfigParts {
     /** Reads a {@code :health-check}. Missing keys are taken from {@code base}. */
     public static HealthCheck healthCheck(Object tree, HealthCheck base) {
         return read(tree, HealthCheckKeys.STRUCTURE.over(base));
-    }
-
-    public static RateLimits rateLimits(Object tree) {
-        return read(tree, ControlKeys.RATE_LIMITS);
     }
 
     /** Parses the source of a route: a prefix, an address or a host name. */

@@ -1,17 +1,14 @@
 package io.weir.config;
 
-import io.weir.config.keys.GroupKind;
 import io.weir.config.keys.ProxyKeys;
 import io.weir.config.keys.RouteKeys;
 import io.weir.config.keys.SettingsKeys;
 import io.weir.model.Desired;
-import io.weir.model.Group;
 import io.weir.model.MappedList;
 import io.weir.model.Proxy;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -40,9 +37,5 @@ public final class ConfigTree {
 
     public static Map<String, Object> of(SniRoute route) {
         return RouteKeys.SNI_ROUTE.write(route);
-    }
-
-    public static List<Map<String, Object>> of(Group group) {
-        return GroupKind.ANY.write(group);
     }
 }

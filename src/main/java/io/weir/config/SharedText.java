@@ -83,19 +83,13 @@ public final class SharedText {
     }
 
     /**
-     * Parses the cluster-wide part of a configuration, and combines it with this node's local settings.
+     * Parses the cluster-wide part of a configuration, and combines it with this node's local settings. The content of
+     * each :allow or :deny file is taken from the copy embedded in the text, or else from {@code known} (the files
+     * already loaded), or else from disk.
      *
      * @param own this node's settings; the text may repeat a local setting, but not change it
      * @param lists the only directory from which the text may load prefix files, since it comes from a remote sender
      * @throws ConfigException if the text is invalid
-     */
-    public static ConfigFile read(String text, String name, Settings own, Optional<Path> lists) {
-        return read(text, name, own, lists, Map.of());
-    }
-
-    /**
-     * Parses the cluster-wide part of a configuration. The content of each :allow or :deny file is taken from the copy
-     * embedded in the text, or else from {@code known} (the files already loaded), or else from disk.
      */
     public static ConfigFile read(
             String text, String name, Settings own, Optional<Path> lists, Map<Path, Prefixes> known) {

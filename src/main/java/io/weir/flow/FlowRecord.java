@@ -76,18 +76,6 @@ public record FlowRecord(
         this(protocol, client, vip, target, proxy, age, idle, Optional.empty());
     }
 
-    public FlowRecord withSplice(Optional<Flow.Splice> other) {
-        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, other, source, directReturn, closeFlags);
-    }
-
-    public FlowRecord withSource(Optional<TranslatedSource> other) {
-        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, other, directReturn, closeFlags);
-    }
-
-    public FlowRecord withDirectReturn(Optional<DirectReturn> other) {
-        return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, source, other, closeFlags);
-    }
-
     public FlowRecord withCloseFlags(CloseFlags other) {
         return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, source, directReturn, other);
     }

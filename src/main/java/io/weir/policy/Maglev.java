@@ -24,16 +24,6 @@ public final class Maglev {
 
     private Maglev() {}
 
-    /**
-     * @param targets distinct targets in any order
-     * @param weights the relative weight of each target; 0 for no slot; not all 0
-     * @param size the number of slots: 1 or a prime
-     * @return for each slot, the position of its target in {@code targets}
-     */
-    public static int[] slots(List<Endpoint> targets, int[] weights, int size) {
-        return slots(names(targets), weights, size);
-    }
-
     /** Returns each target's address and port as its hash key. Changing a port therefore changes the table. */
     public static String[] names(List<Endpoint> targets) {
         return targets.stream().map(Endpoint::toString).toArray(String[]::new);
@@ -57,7 +47,14 @@ public final class Maglev {
         return names;
     }
 
-    /** Fills a table for targets with the given distinct hash keys. */
+    /**
+     * Fills a table.
+     *
+     * @param names the targets' distinct hash keys, in any order
+     * @param weights the relative weight of each target; 0 for no slot; not all 0
+     * @param size the number of slots: 1 or a prime
+     * @return for each slot, the position of its target in {@code names}
+     */
     public static int[] slots(String[] names, int[] weights, int size) {
         if (names.length != weights.length) {
             throw new IllegalArgumentException(

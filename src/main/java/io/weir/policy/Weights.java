@@ -126,15 +126,10 @@ public final class Weights {
      * everything. If all are drained, administratively down, unresolved or without an interface, all get
      * 0.
      *
+     * <p>With {@link WhenNoTarget#REJECT}, excluded targets get 0 even if no other target is left, so that clients are
+     * rejected and can try elsewhere.
+     *
      * @return the weights in the order of the candidates
-     */
-    public static List<Effective> effective(List<Candidate> candidates) {
-        return effective(candidates, WhenNoTarget.DROP);
-    }
-
-    /**
-     * Computes effective weights. With {@link WhenNoTarget#REJECT}, excluded targets get 0 even if no other target is
-     * left, so that clients are rejected and can try elsewhere.
      */
     public static List<Effective> effective(List<Candidate> candidates, WhenNoTarget whenNoTarget) {
         boolean isFinal = whenNoTarget == WhenNoTarget.REJECT;

@@ -40,11 +40,7 @@ public final class HealthChecks implements AutoCloseable {
         this(Tls.ofThisHost(), detours, commands);
     }
 
-    HealthChecks(Tls tls) {
-        this(tls, DsrCheckRouter.NONE, Map::of);
-    }
-
-    private HealthChecks(Tls tls, DsrCheckRouter detours, Supplier<Map<String, List<String>>> commands) {
+    HealthChecks(Tls tls, DsrCheckRouter detours, Supplier<Map<String, List<String>>> commands) {
         this.commands = commands;
         this.tls = tls;
         this.detours = detours;

@@ -119,12 +119,7 @@ public final class HealthProber implements AutoCloseable {
     /**
      * Sets the targets to check. A target that was already checked keeps its status; it also keeps its schedule if its
      * interval is the same.
-     */
-    public void setTargets(Map<ProxyTarget, Probe> probes) {
-        setTargets(probes, Set.of(), _ -> Status.UNKNOWN);
-    }
-
-    /**
+     *
      * @param remembered targets that are not checked now, but keep their status until they are checked again
      * @param known returns a new target's initial status, for example from before a restart. Changing that status takes
      *     the usual number of consecutive results

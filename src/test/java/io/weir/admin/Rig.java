@@ -15,6 +15,7 @@ import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
+import io.weir.engine.loop.Outbox;
 import io.weir.flow.persistence.MemoryPersistence;
 import io.weir.model.AdminApi;
 import io.weir.model.BgpStatus;
@@ -117,7 +118,7 @@ public final class Rig implements AutoCloseable {
             new CannedConfigurations(() -> this.operations.status().desired().orElseThrow());
 
     public volatile Optional<String> firstChecks = Optional.empty();
-    public final Engine engine = new Engine(dataplane, index -> active.get(), TargetCounters.NONE).start();
+    public final Engine engine = new Engine(dataplane, index -> active.get(), TargetCounters.NONE, Outbox.NONE).start();
 
     /** Maps a target to the peers that check its health. Targets that this node checks itself are absent. */
     public final Map<ProxyTarget, Set<NodeId>> elsewhere = new ConcurrentHashMap<>();

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.BiPredicate;
 
 /** Returns fixed results and records the calls. */
@@ -179,7 +180,7 @@ public final class FakeCommandServices implements CommandServices {
             return new StatusView(
                     elsewhere.isPresent() ? List.of() : List.of(new StatusView.InterfaceView("eth0", "tc")),
                     elsewhere,
-                    List.of(new StatusView.ListenerView("192.0.2.80:80", "tcp", Map.of("10.0.0.1:80", 100.0))),
+                    List.of(new StatusView.ListenerView("192.0.2.80:80", "tcp", new TreeMap<>(Map.of("10.0.0.1:80", 100.0)))),
                     List.of(),
                     List.of(),
                     List.of(new StatusView.TargetView(

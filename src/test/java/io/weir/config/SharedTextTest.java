@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.model.Desired;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,7 +32,7 @@ class SharedTextTest {
     private final String shared = SharedText.of(FILE);
 
     private Desired read(String text) {
-        return SharedText.read(text, "new.edn", before.settings(), Optional.of(Path.of("/etc/weir")))
+        return SharedText.read(text, "new.edn", before.settings(), Optional.of(Path.of("/etc/weir")), Map.of())
                 .desired();
     }
 

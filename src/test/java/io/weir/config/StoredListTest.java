@@ -9,6 +9,7 @@ import io.weir.model.Prefixes;
 import io.weir.model.Settings;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -30,7 +31,7 @@ class StoredListTest {
             ";; weir-list 1 /nowhere/our+staff.txt lb+1 1790000000000 67e011345b138b01 AAkKgCDAAAIBIUIgAQ24AKEgAQ24AAAAAAAAAAAAAAAB\n";
 
     private static List<Cidr> allowed(String text) {
-        return StoredList.usedBy(SharedText.read(text, "revision 2", Settings.DEFAULT, Optional.empty())
+        return StoredList.usedBy(SharedText.read(text, "revision 2", Settings.DEFAULT, Optional.empty(), Map.of())
                         .desired())
                 .get(FILE)
                 .all();

@@ -9,6 +9,7 @@ import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.host.LinkName;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.LoadedObjects;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
@@ -169,7 +170,7 @@ class AttachmentTest extends KernelDataplaneFixture {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             try (KernelDataplane dataplane = open(settings);
-                    BpfObjects foreign = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
+                    BpfObjects foreign = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
                 BpfLink behind = BpfLink.tcx(foreign.program(BpfObjects.EGRESS), index, TcDirection.INGRESS);
                 dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.TC)));
                 assertThat(dataplane.attachments().get("front").why()).isEqualTo("set by :xdp-mode");
@@ -262,7 +263,7 @@ class AttachmentTest extends KernelDataplaneFixture {
     void foreign_xdp_program_is_reported_and_stays_attached() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
-            try (BpfObjects foreign = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
+            try (BpfObjects foreign = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
                     BpfLink link = BpfLink.xdp(foreign.program(BpfObjects.XDP), index, Xdp.Mode.NATIVE);
                     KernelDataplane dataplane = open(settings)) {
                 int program = link.info().programId();

@@ -9,6 +9,7 @@ import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.attach.TcHook;
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.LoadedObjects;
 import io.weir.dataplane.upgrade.LoadedPrograms;
 import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.image.Image;
@@ -112,7 +113,7 @@ class ForeignThingsTest {
     private void addForeignFilter() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
-            try (BpfObjects foreign = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
+            try (BpfObjects foreign = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
                 new TcFilter(index, TcDirection.EGRESS, 7, 1).attach(foreign.program(BpfObjects.EGRESS));
             }
             return index;

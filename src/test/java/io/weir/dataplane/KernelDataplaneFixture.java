@@ -2,8 +2,10 @@ package io.weir.dataplane;
 
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.attach.Detach;
+import io.weir.engine.image.AccessList;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.ServiceOptions;
+import io.weir.engine.image.ServiceOptions.ProxyOptions;
 import io.weir.engine.image.Write;
 import io.weir.linux.NetworkNamespace;
 import io.weir.model.Cidr;
@@ -16,6 +18,7 @@ import io.weir.model.Settings;
 import io.weir.testing.Namespaces;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -77,7 +80,7 @@ abstract class KernelDataplaneFixture {
         Image.Service service = new Image.Service(
                 4,
                 3,
-                new ServiceOptions(
+                serviceOptions(
                         Set.of(
                                 ServiceOptions.Flag.ROUTES,
                                 ServiceOptions.Flag.HAS_VIP,
@@ -94,5 +97,10 @@ abstract class KernelDataplaneFixture {
 
     <T> T inside(Callable<T> work) throws Exception {
         return NetworkNamespace.run(namespaces.path("lb"), work);
+    }
+
+    /** Returns the options of a proxy without source NAT, tunnel, retries or access list. */
+    static ServiceOptions serviceOptions(Set<ServiceOptions.Flag> flags, Duration helloTimeout) {
+        return new ServiceOptions(flags, helloTimeout, List.of(), 0, 0, AccessList.NONE, ProxyOptions.NONE);
     }
 }

@@ -12,6 +12,7 @@ import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
+import io.weir.flow.FlowCopies;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.OwnFlows;
 import io.weir.lab.Await;
@@ -102,7 +103,7 @@ class PeerFlowsTest {
         Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(0xfedcba98, 0xc8));
         try (KernelDataplane first = open(100);
                 ShadowTable shadows = first.shadows(() -> PROXIES)) {
-            shadows.put(PEER, List.of(flow(1).withSplice(splice)));
+            shadows.put(PEER, List.of(FlowCopies.withSplice(flow(1), splice)));
         }
         try (KernelDataplane second = open(100);
                 ShadowTable shadows = second.shadows(() -> PROXIES);
@@ -127,7 +128,8 @@ class PeerFlowsTest {
                 Optional.of(new TranslatedSource(new Flow.Peer(vip.address(), 20_000), false));
         try (KernelDataplane dataplane = open(100);
                 ShadowTable shadows = dataplane.shadows(() -> PROXIES)) {
-            assertThat(shadows.put(PEER, List.of(flow(1).withSource(source))).refused())
+            assertThat(shadows.put(PEER, List.of(FlowCopies.withSource(flow(1), source)))
+                            .refused())
                     .isEmpty();
             assertThat(shadows.claim(PEER, flow -> flow.source().equals(source)))
                     .isEqualTo(1);

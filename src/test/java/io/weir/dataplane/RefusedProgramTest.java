@@ -9,6 +9,7 @@ import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.attach.ModeChoice;
 import io.weir.dataplane.attach.TcHook;
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.LoadedObjects;
 import io.weir.dataplane.upgrade.LoadedPrograms;
 import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.image.Dataplane.Attachment;
@@ -56,7 +57,7 @@ class RefusedProgramTest {
                 false,
                 Optional.of("pci"));
         try (BpfObjects objects =
-                BpfObjects.load(new ObjectFiles(Map.of("weir_xdp", unchecked)), new Sizes(1000), Map.of())) {
+                LoadedObjects.load(new ObjectFiles(Map.of("weir_xdp", unchecked)), new Sizes(1000), Map.of())) {
             assertThat(ModeChoice.loaded(card, XdpMode.AUTO, ModeChoice.of(card, XdpMode.AUTO, false), objects))
                     .isEqualTo(new Attachment(
                             XdpMode.TC,

@@ -45,6 +45,7 @@ final class TrafficLab {
 
     private static final Settings.Timeouts SHORT = new Settings.Timeouts(
             Duration.ofSeconds(300), Duration.ofSeconds(60), Duration.ofSeconds(30), Duration.ofSeconds(1));
+    static final ServiceOptions NO_OPTIONS = KernelDataplaneFixture.serviceOptions(Set.of(), Duration.ZERO);
 
     private final Namespaces namespaces;
     private final Path pins;
@@ -93,7 +94,7 @@ final class TrafficLab {
         dataplane.apply(new Write.PutPort(8080, 4));
         dataplane.apply(new Write.PutService(
                 new Image.ServiceKey(Optional.of(IpAddress.parse(vip)), 0, 80, Protocol.TCP),
-                new Image.Service(1, 1, ServiceOptions.NONE)));
+                new Image.Service(1, 1, NO_OPTIONS)));
         for (String name : List.of("front", "back")) {
             int index = NetworkInterfaces.index(name).orElseThrow();
             dataplane.apply(new Write.Attach(name, new Image.Hook(index, mode)));

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.api.Connections;
 import io.weir.dataplane.maps.Counters;
 import io.weir.engine.image.Image;
-import io.weir.engine.image.ServiceOptions;
 import io.weir.engine.image.Write;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Endpoint;
@@ -121,7 +120,7 @@ class TrafficTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
             try (first) {
-                first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, ServiceOptions.NONE)));
+                first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(anywhere));
                 first.apply(new Write.RemoveService(
                         new Image.ServiceKey(Optional.of(IpAddress.parse(TrafficLab.VIP)), 0, 80, Protocol.TCP)));

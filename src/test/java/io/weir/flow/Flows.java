@@ -30,7 +30,7 @@ final class Flows {
     }
 
     static FlowRecord spliced(int number, int offset) {
-        return numbered(number).withSplice(Optional.of(new Flow.Splice(offset, 8)));
+        return FlowCopies.withSplice(numbered(number), Optional.of(new Flow.Splice(offset, 8)));
     }
 
     static FlowRecord to(FlowRecord flow, String target) {

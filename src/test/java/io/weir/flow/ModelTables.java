@@ -170,17 +170,16 @@ final class ModelTables implements OwnFlows, Shadows {
     }
 
     private static FlowRecord record(Key key, Way way, long age, long idle) {
-        return new FlowRecord(
-                        key.protocol(),
-                        key.client(),
-                        key.vip(),
-                        way.target(),
-                        way.proxy(),
-                        Duration.ofNanos(age),
-                        Duration.ofNanos(idle).truncatedTo(ChronoUnit.SECONDS),
-                        way.splice())
-                .withSource(way.source())
-                .withDirectReturn(way.directReturn());
+        FlowRecord flow = new FlowRecord(
+                key.protocol(),
+                key.client(),
+                key.vip(),
+                way.target(),
+                way.proxy(),
+                Duration.ofNanos(age),
+                Duration.ofNanos(idle).truncatedTo(ChronoUnit.SECONDS),
+                way.splice());
+        return FlowCopies.withDirectReturn(FlowCopies.withSource(flow, way.source()), way.directReturn());
     }
 
     @Override

@@ -36,8 +36,8 @@ class TranslatedFlowsTest {
     }
 
     private Way open(int number, FlowRecord flow, int port, boolean staysWithHost) {
-        Way way = Way.of(flow.withSource(
-                Optional.of(new TranslatedSource(new Flow.Peer(flow.vip().address(), port), staysWithHost))));
+        Way way = Way.of(FlowCopies.withSource(
+                flow, Optional.of(new TranslatedSource(new Flow.Peer(flow.vip().address(), port), staysWithHost))));
         one.tables.open(SideBySide.key(number), way);
         return way;
     }
@@ -67,9 +67,9 @@ class TranslatedFlowsTest {
     @ParameterizedTest
     @EnumSource
     void direct_return_flows_reach_only_nodes_that_support_them(Encapsulation encapsulation) {
-        Way way = Way.of(Flows.numbered(1)
-                .withDirectReturn(
-                        Optional.of(new DirectReturn(encapsulation, encapsulation == Encapsulation.GUE ? 65_001 : 0))));
+        Way way = Way.of(FlowCopies.withDirectReturn(
+                Flows.numbered(1),
+                Optional.of(new DirectReturn(encapsulation, encapsulation == Encapsulation.GUE ? 65_001 : 0))));
         one.tables.open(SideBySide.key(1), way);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
 

@@ -2,6 +2,7 @@
 package io.weir.packet;
 
 import io.weir.engine.image.ServiceOptions.Flag;
+import io.weir.flow.FlowCopies;
 import io.weir.flow.FlowRecord;
 import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
@@ -47,8 +48,10 @@ record DirectWay(DirectReturn way, boolean crosses) {
     FlowRecord of(FlowRecord flow, Role target) {
         Endpoint place =
                 new Endpoint(target.address(outer(flow.vip().address().family())), Optional.empty(), target.port());
-        return new FlowRecord(flow.protocol(), flow.client(), flow.vip(), place, flow.proxy(), flow.age(), flow.idle())
-                .withDirectReturn(Optional.of(way));
+        return FlowCopies.withDirectReturn(
+                new FlowRecord(
+                        flow.protocol(), flow.client(), flow.vip(), place, flow.proxy(), flow.age(), flow.idle()),
+                Optional.of(way));
     }
 
     /**

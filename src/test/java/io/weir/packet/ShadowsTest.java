@@ -19,6 +19,7 @@ import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.flows.ShadowTable;
+import io.weir.flow.FlowCopies;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.Shadows;
 import io.weir.linux.bpf.RingBuffer;
@@ -119,11 +120,11 @@ class ShadowsTest extends SurroundedTest {
     void a_flow_with_a_different_sequence_offset_is_treated_as_a_different_connection(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord plain = flow(story, CLIENT, VIP, TARGET);
-            FlowRecord first = plain.withSplice(Optional.of(new Flow.Splice(0, 8)));
-            FlowRecord second =
-                    PeerFlows.aged(plain, Duration.ofSeconds(50)).withSplice(Optional.of(new Flow.Splice(-2, 8)));
-            FlowRecord third =
-                    PeerFlows.aged(plain, Duration.ofSeconds(9)).withSplice(Optional.of(new Flow.Splice(3, 8)));
+            FlowRecord first = FlowCopies.withSplice(plain, Optional.of(new Flow.Splice(0, 8)));
+            FlowRecord second = FlowCopies.withSplice(
+                    PeerFlows.aged(plain, Duration.ofSeconds(50)), Optional.of(new Flow.Splice(-2, 8)));
+            FlowRecord third = FlowCopies.withSplice(
+                    PeerFlows.aged(plain, Duration.ofSeconds(9)), Optional.of(new Flow.Splice(3, 8)));
             shadows.put(PEER, List.of(first, second));
             assertThat(shadows.put(OTHER_PEER, List.of(plain, first)).stored()).isZero();
             shadows.handOver(PEER, OTHER_PEER, List.of(plain, first));

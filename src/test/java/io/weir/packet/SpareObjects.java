@@ -5,6 +5,7 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.LoadedObjects;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MapInfo;
 import io.weir.linux.bpf.MappedArray;
@@ -26,7 +27,7 @@ final class SpareObjects {
     static synchronized BpfObjects take(int connections) {
         BpfObjects taken = spare;
         if (taken == null || spareConnections != connections) {
-            return BpfObjects.load(ObjectFiles.shipped(), new Sizes(connections, false, connections), Map.of());
+            return LoadedObjects.load(ObjectFiles.shipped(), new Sizes(connections, false, connections), Map.of());
         }
         spare = null;
         return taken;

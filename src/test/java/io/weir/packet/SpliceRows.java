@@ -10,6 +10,7 @@ import static io.weir.packet.Transport.ACK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.Reason;
+import io.weir.flow.FlowCopies;
 import io.weir.model.Flow;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Transport.Tcp;
@@ -177,8 +178,9 @@ final class SpliceRows {
                 .shadows()
                 .put(
                         PeerFlows.PEER,
-                        List.of(PeerFlows.flow(story.family(), CLIENT, VIP, TARGET, Transport.TCP)
-                                .withSplice(Optional.of(splice))));
+                        List.of(FlowCopies.withSplice(
+                                PeerFlows.flow(story.family(), CLIENT, VIP, TARGET, Transport.TCP),
+                                Optional.of(splice))));
     }
 
     private static void windows(Caller caller) {

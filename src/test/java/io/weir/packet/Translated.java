@@ -9,6 +9,7 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.TCP;
 
 import io.weir.dataplane.abi.Reason;
+import io.weir.flow.FlowCopies;
 import io.weir.flow.FlowRecord;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress.Family;
@@ -141,8 +142,9 @@ record Translated(Story story, Role client, int clientPort, Role vip, Role targe
 
     FlowRecord asPeerHasIt() {
         Family family = story.family();
-        return PeerFlows.flow(family, client, clientPort, vip, target.address(family), target.port(), TCP)
-                .withSource(Optional.of(new TranslatedSource(new Flow.Peer(source.address(family), port), false)));
+        return FlowCopies.withSource(
+                PeerFlows.flow(family, client, clientPort, vip, target.address(family), target.port(), TCP),
+                Optional.of(new TranslatedSource(new Flow.Peer(source.address(family), port), false)));
     }
 
     /** A reply from this host to the sender of a packet. */

@@ -64,7 +64,7 @@ class FlowSpreadTest {
     void flows_are_distributed_according_to_the_weights(String described, int[] weights, Flows flows) {
         List<Endpoint> targets = MaglevTest.targets(weights.length);
         int size = TableSize.choices(weights).getFirst();
-        int[] slots = Maglev.slots(targets, weights, size);
+        int[] slots = Maglev.slots(Maglev.names(targets), weights, size);
         int[] counts = new int[weights.length];
         Random random = new Random(42);
         for (int i = 0; i < FLOWS; i++) {

@@ -25,14 +25,14 @@ class MaglevTest {
                 .mapToInt(target -> weights[targets.indexOf(target)])
                 .toArray();
 
-        assertThat(endpoints(shuffled, Maglev.slots(shuffled, shuffledWeights, 4099)))
-                .isEqualTo(endpoints(targets, Maglev.slots(targets, weights, 4099)));
+        assertThat(endpoints(shuffled, Maglev.slots(Maglev.names(shuffled), shuffledWeights, 4099)))
+                .isEqualTo(endpoints(targets, Maglev.slots(Maglev.names(targets), weights, 4099)));
     }
 
     /** If the expected values change, nodes of different versions will send the same flow to different targets. */
     @Test
     void the_table_is_the_same_in_every_process_and_version() {
-        int[] slots = Maglev.slots(targets(3), new int[] {50, 30, 20}, 4099);
+        int[] slots = Maglev.slots(Maglev.names(targets(3)), new int[] {50, 30, 20}, 4099);
 
         assertThat(Maglev.hash("10.0.0.1:8080")).isEqualTo(-1819961071750569246L);
         assertThat(Arrays.hashCode(slots)).isEqualTo(2001130925);
@@ -47,7 +47,8 @@ class MaglevTest {
         int[] web = Maglev.slots(Maglev.hosts(onPorts(8080, 8080, 8080)), weights, 4099);
         assertThat(Maglev.slots(Maglev.hosts(onPorts(9000, 443, 0)), weights, 4099))
                 .isEqualTo(web);
-        assertThat(Maglev.slots(onPorts(8080, 8080, 8080), weights, 4099)).isNotEqualTo(web);
+        assertThat(Maglev.slots(Maglev.names(onPorts(8080, 8080, 8080)), weights, 4099))
+                .isNotEqualTo(web);
     }
 
     @Test
@@ -65,7 +66,7 @@ class MaglevTest {
 
     @Test
     void one_target_needs_one_slot() {
-        assertThat(Maglev.slots(targets(1), new int[] {100}, 1)).containsExactly(0);
+        assertThat(Maglev.slots(Maglev.names(targets(1)), new int[] {100}, 1)).containsExactly(0);
     }
 
     /**
@@ -81,8 +82,8 @@ class MaglevTest {
         int[] without = all.clone();
         without[count / 2] = 0;
 
-        int[] before = Maglev.slots(targets, all, size);
-        int[] after = Maglev.slots(targets, without, size);
+        int[] before = Maglev.slots(Maglev.names(targets), all, size);
+        int[] after = Maglev.slots(Maglev.names(targets), without, size);
 
         assertThat(moved(before, after, count / 2)).isLessThan(0.02);
     }
@@ -93,8 +94,8 @@ class MaglevTest {
     void a_weight_change_moves_close_to_the_minimum_number_of_slots(String change) {
         int[] before = numbers(change.split(" > ")[0]);
         int[] after = numbers(change.split(" > ")[1]);
-        int[] old = Maglev.slots(targets(before.length), before, 16411);
-        int[] fresh = Maglev.slots(targets(before.length), after, 16411);
+        int[] old = Maglev.slots(Maglev.names(targets(before.length)), before, 16411);
+        int[] fresh = Maglev.slots(Maglev.names(targets(before.length)), after, 16411);
 
         int[] had = counts(old, before.length);
         int[] has = counts(fresh, before.length);

@@ -2,6 +2,7 @@ package io.weir.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.model.WhenNoTarget;
 import io.weir.policy.Weights.Effective;
 import io.weir.policy.Weights.Reason;
 import io.weir.testing.Seed;
@@ -69,7 +70,7 @@ class WeightSharesTest {
             int trouble = random.nextInt(4); // the higher this is, the more of the group's targets fail
             RandomWeights.of(random, 1 + random.nextInt(50), 1)
                     .forEach(weight -> candidates.add(candidate(weight, random, trouble)));
-            law.check(candidates, Weights.effective(candidates));
+            law.check(candidates, Weights.effective(candidates, WhenNoTarget.DROP));
         });
     }
 

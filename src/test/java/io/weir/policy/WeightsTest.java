@@ -57,7 +57,7 @@ class WeightsTest {
             one address of a name is unhealthy     | 50 50-s2 50-s2u   | 67 33 0
             """)
     void available_targets_share_the_weight_of_excluded_ones(String situation, String candidates, String expected) {
-        assertThat(Weights.effective(candidates(candidates)))
+        assertThat(Weights.effective(candidates(candidates), WhenNoTarget.DROP))
                 .extracting(Effective::weight)
                 .containsExactlyElementsOf(
                         Arrays.stream(expected.split(" ")).map(Integer::valueOf).toList());
@@ -109,7 +109,7 @@ class WeightsTest {
     void every_effective_weight_has_a_reason(String candidates, String expected) {
         assertThat(String.join(
                         "; ",
-                        Weights.effective(candidates(candidates)).stream()
+                        Weights.effective(candidates(candidates), WhenNoTarget.DROP).stream()
                                 .map(effective -> effective.reason().text())
                                 .toList()))
                 .isEqualTo(expected);
@@ -117,7 +117,7 @@ class WeightsTest {
 
     @Test
     void a_target_whose_weight_rounds_to_zero_still_gets_some_traffic() {
-        assertThat(Weights.effective(candidates("99 1-h1")))
+        assertThat(Weights.effective(candidates("99 1-h1"), WhenNoTarget.DROP))
                 .satisfiesExactly(large -> assertThat(large.weight()).isEqualTo(100), trial -> {
                     assertThat(trial.weight()).isZero();
                     assertThat(trial.parts()).isEqualTo(Math.round((1 << 30) * (0.01 / 99.01)));
@@ -126,7 +126,7 @@ class WeightsTest {
 
     @Test
     void lookup_table_shares_equal_the_configured_weights_if_no_weight_is_reduced() {
-        assertThat(Weights.effective(candidates("50 30-u 20")))
+        assertThat(Weights.effective(candidates("50 30-u 20"), WhenNoTarget.DROP))
                 .extracting(Effective::parts)
                 .containsExactly(50, 0, 20);
     }

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -275,7 +276,7 @@ class HealthChecksTest {
     private static Optional<CheckError> httpsError(SSLContext server, SSLContext trusted, String host, boolean verify) {
         Optional<String> name = Optional.of(host).filter(given -> !given.isEmpty());
         try (FakeServer running = FakeServer.tls(server, answering(status(200)));
-                HealthChecks verifying = new HealthChecks(new Tls(() -> trusted))) {
+                HealthChecks verifying = new HealthChecks(new Tls(() -> trusted), DsrCheckRouter.NONE, Map::of)) {
             HealthCheck check = check(Type.HTTPS, "/", name, Optional.empty(), verify, AMPLE);
             return verifying.run(new Probe(running.endpoint(), check)) instanceof CheckResult.Failed failed
                     ? Optional.of(failed.error())

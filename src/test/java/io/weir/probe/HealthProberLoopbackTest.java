@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -42,7 +43,7 @@ class HealthProberLoopbackTest {
                 HealthChecks checks = new HealthChecks();
                 HealthProber prober = new HealthProber(sink, checks).start()) {
             ProxyTarget target = new ProxyTarget("web", server.endpoint());
-            prober.setTargets(Map.of(target, new Probe(server.endpoint(), check())));
+            prober.setTargets(Map.of(target, new Probe(server.endpoint(), check())), Set.of(), _ -> Status.UNKNOWN);
             assertThat(reported.poll(30, TimeUnit.SECONDS)).isEqualTo(Status.HEALTHY);
             hangs.set(true);
             assertThat(reported.poll(30, TimeUnit.SECONDS)).isEqualTo(Status.UNHEALTHY);

@@ -127,7 +127,8 @@ class HealthProberTest {
         Random random = new Random(interval + threshold);
         for (int round = 0; round < 40; round++) {
             World fresh = new World(random);
-            fresh.prober.setTargets(both(check(Type.TCP, interval, timeout, 2, threshold)));
+            fresh.prober.setTargets(
+                    both(check(Type.TCP, interval, timeout, 2, threshold)), Set.of(), _ -> Status.UNKNOWN);
             fresh.pass(3L * interval + random.nextInt(interval));
             long death = fresh.now;
             fresh.answer(TARGET, failed(round % 2 == 0 ? CheckError.TIMEOUT : CheckError.CONNECTION_REFUSED));
@@ -142,7 +143,7 @@ class HealthProberTest {
     @Test
     void a_target_recovers_after_reaching_its_healthy_threshold() {
         world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
-        world.prober.setTargets(one(check(Type.TCP, 1000, 500, 2, 3)));
+        world.prober.setTargets(one(check(Type.TCP, 1000, 500, 2, 3)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(4000);
         world.answer(TARGET, passed());
         world.pass(3000);
@@ -152,7 +153,7 @@ class HealthProberTest {
 
     @Test
     void a_check_that_could_not_run_does_not_change_the_status() {
-        world.prober.setTargets(one(check(Type.TCP, 1000, 500, 1, 1)));
+        world.prober.setTargets(one(check(Type.TCP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(2000);
         world.answer(TARGET, new CheckResult.NotMade("too many open files"));
         world.pass(10_000);
@@ -162,10 +163,10 @@ class HealthProberTest {
 
     @Test
     void changed_settings_keep_the_status_and_apply_the_new_thresholds() {
-        world.prober.setTargets(one(check(Type.TCP, 1000, 500, 2, 3)));
+        world.prober.setTargets(one(check(Type.TCP, 1000, 500, 2, 3)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(5000);
         world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
-        world.prober.setTargets(one(check(Type.HTTP, 1000, 500, 2, 1)));
+        world.prober.setTargets(one(check(Type.HTTP, 1000, 500, 2, 1)), Set.of(), _ -> Status.UNKNOWN);
         assertThat(world.prober.standings().get(TARGET).track().status()).isEqualTo(Status.HEALTHY);
         world.pass(1000);
         assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY);
@@ -174,10 +175,10 @@ class HealthProberTest {
     @Test
     void the_result_of_a_check_with_outdated_settings_is_ignored() {
         world.answer(TARGET, failed(CheckError.TIMEOUT));
-        world.prober.setTargets(one(check(Type.TCP, 10_000, 10_000, 1, 1)));
+        world.prober.setTargets(one(check(Type.TCP, 10_000, 10_000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(2000); // the first check has started and is waiting for its timeout
         world.answer(TARGET, passed());
-        world.prober.setTargets(one(check(Type.HTTP, 1000, 500, 1, 1)));
+        world.prober.setTargets(one(check(Type.HTTP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(20_000);
         assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY);
     }
@@ -185,10 +186,10 @@ class HealthProberTest {
     @Test
     void a_target_counts_as_healthy_after_its_checks_are_disabled() {
         world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
-        world.prober.setTargets(one(check(Type.TCP, 1000, 500, 1, 1)));
+        world.prober.setTargets(one(check(Type.TCP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(2000);
         int asked = world.asked.size();
-        world.prober.setTargets(one(check(Type.NONE, 1000, 500, 1, 1)));
+        world.prober.setTargets(one(check(Type.NONE, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(5000);
         assertThat(world.statuses(TARGET)).containsExactly(Status.UNHEALTHY, Status.HEALTHY);
         assertThat(world.asked).hasSize(asked);
@@ -197,11 +198,11 @@ class HealthProberTest {
     @Test
     void a_target_that_is_removed_and_added_again_starts_fresh() {
         world.answer(TARGET, failed(CheckError.TIMEOUT));
-        world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)));
+        world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(1001); // a check has started and is waiting for its timeout
-        world.prober.setTargets(Map.of());
+        world.prober.setTargets(Map.of(), Set.of(), _ -> Status.UNKNOWN);
         world.answer(TARGET, passed());
-        world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)));
+        world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(3000);
         assertThat(world.statuses(TARGET)).endsWith(Status.HEALTHY);
         assertThat(world.prober.standings().get(TARGET).track().failures()).isZero();
@@ -210,7 +211,7 @@ class HealthProberTest {
     @Test
     void a_manual_check_reuses_a_running_check_of_the_same_target() {
         world.answer(TARGET, failed(CheckError.TIMEOUT));
-        world.prober.setTargets(one(check(Type.TCP, 60_000, 60_000, 1, 1)));
+        world.prober.setTargets(one(check(Type.TCP, 60_000, 60_000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(1001);
         assertThat(world.asked).hasSize(1);
         CompletableFuture<CheckResult> joined =
@@ -222,7 +223,7 @@ class HealthProberTest {
 
     @Test
     void a_manual_check_affects_the_health_status_but_not_the_schedule() {
-        world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 1, 1)));
+        world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(20_000);
         long phase = world.asked.getLast() % 10_000;
         world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
@@ -239,7 +240,7 @@ class HealthProberTest {
 
     @Test
     void a_requested_recheck_reports_the_status_even_if_it_is_unchanged() {
-        world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 2)));
+        world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(30_000);
         assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY);
 
@@ -253,7 +254,7 @@ class HealthProberTest {
 
     @Test
     void a_recheck_request_discards_the_success_of_a_check_that_is_already_running() {
-        world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 3)));
+        world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 3)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(30_000);
         world.prober.checkNow(TARGET);
 
@@ -286,7 +287,7 @@ class HealthProberTest {
             world.answer(silent, failed(CheckError.TIMEOUT));
             probes.put(silent, new Probe(silent.endpoint(), check(Type.TCP, 60_000, 5_000, 2, 3)));
         }
-        world.prober.setTargets(probes);
+        world.prober.setTargets(probes, Set.of(), _ -> Status.UNKNOWN);
 
         world.pass(4_999);
         assertThat(world.asked).hasSize(HealthProber.MAX_RUNNING);
@@ -298,7 +299,7 @@ class HealthProberTest {
     @Test
     void nothing_is_reported_after_close() {
         world.answer(TARGET, failed(CheckError.TIMEOUT));
-        world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)));
+        world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(500);
         assertThat(world.asked).hasSize(1);
         world.prober.close();

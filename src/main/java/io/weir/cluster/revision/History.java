@@ -14,8 +14,6 @@ import java.util.stream.Stream;
 /** The configuration revisions that a node has. Nodes that have the same revisions agree on which one to run. */
 public record History(Map<String, Header> all) {
 
-    public static final History EMPTY = new History(Map.of());
-
     static final int KEPT = 200;
 
     /** The limit for the total size of kept revisions, which can be large because they include access lists. */

@@ -41,10 +41,6 @@ public final class EdnReader {
     }
 
     /** Parses a document that consists of one value. Throws {@link SyntaxException} at the first syntax error. */
-    static Edn read(String text) {
-        return read(text, Heap.MAX_VALUES);
-    }
-
     public static Edn read(String text, int maxValues) {
         EdnReader reader = new EdnReader(text, maxValues);
         try {

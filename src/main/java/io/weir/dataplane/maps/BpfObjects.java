@@ -78,24 +78,11 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Loads all objects.
+     * Creates the maps, and starts loading the programs in the background.
      *
      * @param existing maps to use instead of new ones; the caller closes them
-     * @throws KernelException with the verifier's log if the kernel refuses a program
      * @throws io.weir.engine.DataplaneException if an object has a different ABI
      */
-    public static BpfObjects load(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
-        BpfObjects objects = begin(files, sizes, existing);
-        try {
-            objects.awaitPrograms();
-            return objects;
-        } catch (RuntimeException refused) {
-            objects.close();
-            throw refused;
-        }
-    }
-
-    /** Creates the maps, and starts loading the programs in the background. */
     public static BpfObjects begin(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
         BpfObjects objects = new BpfObjects(files, sizes);
         try {

@@ -36,8 +36,6 @@ public record ServiceOptions(
         AccessList access,
         ProxyOptions proxyOptions) {
 
-    public static final ServiceOptions NONE = new ServiceOptions(Set.of(), Duration.ZERO);
-
     /**
      * The default wait for a TLS ClientHello. It allows for two retransmissions. Protocols in which the server speaks
      * first, such as SMTP, are delayed by this time.
@@ -82,14 +80,6 @@ public record ServiceOptions(
     public ServiceOptions {
         flags = Set.copyOf(flags);
         sources = List.copyOf(sources);
-    }
-
-    public ServiceOptions(Set<Flag> flags, Duration helloTimeout) {
-        this(flags, helloTimeout, List.of(), 0);
-    }
-
-    public ServiceOptions(Set<Flag> flags, Duration helloTimeout, List<IpAddress> sources, int guePort) {
-        this(flags, helloTimeout, sources, guePort, 0, AccessList.NONE, ProxyOptions.NONE);
     }
 
     /** Mirrors {@code struct proxy_options}. A timeout of 0 means that the global timeout applies. */

@@ -52,10 +52,6 @@ public final class Engine implements AutoCloseable {
         this.clock = clock;
     }
 
-    public Engine(Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies) {
-        this(dataplane, activeFlows, tallies, Outbox.NONE);
-    }
-
     public Engine(Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, Outbox outbox) {
         this(dataplane, activeFlows, tallies, () -> System.nanoTime() / 1_000_000, outbox);
     }

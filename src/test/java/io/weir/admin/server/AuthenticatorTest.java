@@ -54,7 +54,7 @@ class AuthenticatorTest {
         try {
             return callers.admit(access, caller).name();
         } catch (HttpError refusal) {
-            return refusal.status() + " " + refusal.code();
+            return refusal.status() + " " + refusal.view().code();
         }
     }
 

@@ -11,6 +11,7 @@ import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
+import io.weir.engine.loop.Outbox;
 import io.weir.node.host.Finding;
 import io.weir.testing.MemoryDataplane;
 import java.io.IOException;
@@ -74,7 +75,7 @@ class RoomCheckTest {
                 .getFirst();
 
         assertThat(message).startsWith("proxy 'web', route for n").contains(why);
-        try (Engine engine = new Engine(new MemoryDataplane(), _ -> 0, TargetCounters.NONE).start()) {
+        try (Engine engine = new Engine(new MemoryDataplane(), _ -> 0, TargetCounters.NONE, Outbox.NONE).start()) {
             engine.tell(new Event.LinksChanged(Map.of("elsewhere0", new Event.Link(2))));
             assertThatThrownBy(engine.submit(new Event.Apply(ConfigFile.load(file)))::join)
                     .hasRootCauseMessage(message);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.cluster.revision.Revision.Header;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -29,7 +30,7 @@ class HistoryTest {
     }
 
     private static History of(List<Header> headers) {
-        History history = History.EMPTY;
+        History history = new History(Map.of());
         for (Header header : headers) {
             history = history.with(header);
         }

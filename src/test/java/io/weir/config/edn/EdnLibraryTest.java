@@ -2,6 +2,7 @@ package io.weir.config.edn;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.model.Heap;
 import io.weir.testing.Seed;
 import java.util.HashMap;
 import java.util.List;
@@ -21,7 +22,7 @@ final class EdnLibraryTest {
         Seed.times(2000, random -> {
             String text = value(random, 4);
             Object expected = Parsers.newParser(Parsers.defaultConfiguration()).nextValue(Parsers.newParseable(text));
-            assertThat(plain(EdnReader.read(text))).isEqualTo(expected);
+            assertThat(plain(EdnReader.read(text, Heap.MAX_VALUES))).isEqualTo(expected);
         });
     }
 

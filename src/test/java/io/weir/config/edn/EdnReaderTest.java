@@ -3,6 +3,7 @@ package io.weir.config.edn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.model.Heap;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -21,7 +22,7 @@ final class EdnReaderTest {
                  4}
                  :d {:e nil}}""";
         for (String lineEnd : List.of("\n", "\r\n", "\r")) {
-            Edn.Table table = (Edn.Table) EdnReader.read(text.replace("\n", lineEnd));
+            Edn.Table table = (Edn.Table) EdnReader.read(text.replace("\n", lineEnd), Heap.MAX_VALUES);
             assertThat(table.line()).isEqualTo(2);
             assertThat(table.entries())
                     .extracting(entry -> entry.value().line())
@@ -33,7 +34,7 @@ final class EdnReaderTest {
 
     @Test
     void the_edn_reader_treats_commas_as_whitespace_and_keeps_duplicate_keys() {
-        assertThat(EdnReader.read("{:a,1,,:a 2}"))
+        assertThat(EdnReader.read("{:a,1,,:a 2}", Heap.MAX_VALUES))
                 .isEqualTo(new Edn.Table(
                         List.of(
                                 new Edn.Entry(new Edn.Word("a", 1), new Edn.Whole(1, 1)),

@@ -21,7 +21,7 @@ class BpfObjectsTest {
 
     @Test
     void all_objects_load_and_share_their_maps() {
-        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
+        try (BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
             int settings = objects.map(MapShape.SETTINGS).info().id();
             for (String program : List.of(BpfObjects.XDP, BpfObjects.INGRESS, BpfObjects.EGRESS, BpfObjects.EXPIRE)) {
                 assertThat(MapIds.usedBy(objects.program(program))).as(program).contains(settings);
@@ -39,7 +39,7 @@ class BpfObjectsTest {
 
     @Test
     void maps_have_the_requested_sizes() {
-        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(50_000, true), Map.of())) {
+        try (BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(50_000, true), Map.of())) {
             assertThat(objects.map(MapShape.FLOWS).info().maxEntries()).isEqualTo(4672);
             assertThat(objects.map(MapShape.TOTALS).info().maxEntries()).isEqualTo(50_000);
         }
@@ -47,10 +47,10 @@ class BpfObjectsTest {
 
     @Test
     void existing_maps_are_reused_and_expiry_starts() {
-        try (BpfObjects first = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
+        try (BpfObjects first = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
                 BpfMap flows = first.map(MapShape.FLOWS).duplicate();
                 BpfObjects second =
-                        BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of(MapShape.FLOWS, flows))) {
+                        LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of(MapShape.FLOWS, flows))) {
             first.startExpiry();
             second.startExpiry();
             assertThat(second.map(MapShape.FLOWS).info().id())
@@ -62,8 +62,8 @@ class BpfObjectsTest {
 
     @Test
     void the_expiry_timer_can_be_restarted_by_another_program_while_it_runs() {
-        try (BpfObjects first = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
-                BpfObjects second = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), first.maps())) {
+        try (BpfObjects first = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
+                BpfObjects second = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), first.maps())) {
             for (int i = 0; i < 1000; i++) {
                 first.startExpiry();
                 second.startExpiry();
@@ -73,7 +73,7 @@ class BpfObjectsTest {
 
     @Test
     void arp_packet_is_passed_to_the_kernel() {
-        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
+        try (BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
             byte[] packet = new byte[60];
             packet[12] = 0x08;
             packet[13] = 0x06; // ARP
@@ -86,7 +86,7 @@ class BpfObjectsTest {
 
     @Test
     void unused_preloaded_program_is_released_on_close() {
-        BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
+        BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
         int settings = objects.map(MapShape.SETTINGS).info().id();
         objects.preload(BpfObjects.XDP);
         objects.close();
@@ -97,7 +97,7 @@ class BpfObjectsTest {
 
     @Test
     void loading_a_program_after_close_fails() {
-        BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
+        BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
         objects.close();
         assertThatThrownBy(() -> objects.program(BpfObjects.XDP).close()).isInstanceOf(IllegalStateException.class);
     }

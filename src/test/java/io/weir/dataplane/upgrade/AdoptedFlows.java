@@ -7,6 +7,7 @@ import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.flows.FlowCommands;
 import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.LoadedObjects;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
@@ -44,7 +45,7 @@ public final class AdoptedFlows {
     /** Inserts flows into the flow table that is pinned in the directory {@code set}. */
     public static void put(Path set, List<EarlierFlow> flows) {
         Map<String, BpfMap> maps = MapSets.open(set);
-        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1), maps);
+        try (BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1), maps);
                 FlowCommands commands = new FlowCommands(objects)) {
             FlowCommands.Batch<EarlierFlow> batch =
                     commands.batch((flow, order) -> flow.write(order, flow.state(), 0), (flow, result) -> {

@@ -16,6 +16,7 @@ import io.weir.dataplane.flows.FlowCommands;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.dataplane.maps.LoadedObjects;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfObject;
@@ -114,7 +115,7 @@ class MigrationTest {
 
     @Test
     void a_flow_table_that_the_new_version_reuses_is_not_copied() {
-        try (BpfObjects objects = BpfObjects.load(ObjectFiles.shipped(), new Sizes(1), Map.of());
+        try (BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1), Map.of());
                 FlowCommands commands = new FlowCommands(objects)) {
             long now = commands.now();
             Jiffies jiffies = Jiffies.at(now, System.nanoTime());

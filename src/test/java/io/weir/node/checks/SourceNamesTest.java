@@ -6,6 +6,7 @@ import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
+import io.weir.engine.loop.Outbox;
 import io.weir.lab.Await;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
@@ -56,7 +57,7 @@ class SourceNamesTest {
 
     /** Starts and stops a node with these DNS records. Returns the prefixes of its route. */
     private static List<Cidr> run(Path cache, Map<String, List<String>> records) {
-        try (Engine engine = new Engine(new MemoryDataplane(), _ -> 0, TargetCounters.NONE).start();
+        try (Engine engine = new Engine(new MemoryDataplane(), _ -> 0, TargetCounters.NONE, Outbox.NONE).start();
                 TargetProbes probes = new TargetProbes(
                         engine,
                         host -> answer(records.getOrDefault(host, List.of())),

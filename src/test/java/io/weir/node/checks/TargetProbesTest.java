@@ -13,6 +13,7 @@ import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
+import io.weir.engine.loop.Outbox;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
@@ -57,7 +58,7 @@ class TargetProbesTest {
     private static final String LIVE = "127.0.0.1";
     private static final String DEAD = "127.0.0.2";
 
-    private final Engine engine = new Engine(new MemoryDataplane(), index -> 0, TargetCounters.NONE).start();
+    private final Engine engine = new Engine(new MemoryDataplane(), index -> 0, TargetCounters.NONE, Outbox.NONE).start();
     private final Map<String, List<String>> records = new ConcurrentHashMap<>();
     private ServerSocket server;
     private TargetProbes probes;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
+import io.weir.engine.loop.Outbox;
 import io.weir.linux.NetworkNamespace;
 import io.weir.model.Endpoint;
 import io.weir.testing.LabTest;
@@ -39,7 +40,7 @@ class HostWatchTest {
     private final AtomicInteger refusals = new AtomicInteger();
     private final MemoryDataplane dataplane = new MemoryDataplane();
     private final FakeHostView view = new FakeHostView();
-    private final Engine engine = new Engine(dataplane, target -> 0, TargetCounters.NONE).start();
+    private final Engine engine = new Engine(dataplane, target -> 0, TargetCounters.NONE, Outbox.NONE).start();
 
     @BeforeEach
     void prepare() {

@@ -12,6 +12,7 @@ import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
+import io.weir.engine.loop.Outbox;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
@@ -109,7 +110,7 @@ class ConnectionsTest {
     }
 
     private final FakeCounts counted = new FakeCounts();
-    private final Engine engine = new Engine(new MemoryDataplane(), index -> 0, TargetCounters.NONE).start();
+    private final Engine engine = new Engine(new MemoryDataplane(), index -> 0, TargetCounters.NONE, Outbox.NONE).start();
     private final Operations operations = new EngineOperations(engine, name -> List.of(), () -> {});
     private final Connections connections = new TrackedConnections(flows, NAMES);
     private final Stats stats = new NodeStats(operations, statistics, connections, counted);

@@ -15,6 +15,7 @@ import io.weir.engine.facts.Event;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.image.Write;
 import io.weir.engine.loop.Engine;
+import io.weir.engine.loop.Outbox;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
@@ -50,7 +51,7 @@ class OperationsTest {
 
     private final AtomicBoolean resolverAnswers = new AtomicBoolean(true);
     private final MemoryDataplane memory = MemoryDataplane.attachedTo("eth0");
-    private final Engine engine = new Engine(memory, index -> 0, TargetCounters.NONE);
+    private final Engine engine = new Engine(memory, index -> 0, TargetCounters.NONE, Outbox.NONE);
     private final Operations loadBalancer = new EngineOperations(
             engine,
             name -> resolverAnswers.get() && name.equals("office.example")

@@ -18,6 +18,7 @@ import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
+import io.weir.engine.loop.Outbox;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Subscription;
@@ -43,7 +44,7 @@ class TargetOperationsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final AtomicLong connections = new AtomicLong(3);
-    private final Engine engine = new Engine(new MemoryDataplane(), index -> connections.get(), TargetCounters.NONE);
+    private final Engine engine = new Engine(new MemoryDataplane(), index -> connections.get(), TargetCounters.NONE, Outbox.NONE);
     private final Operations loadBalancer = new EngineOperations(engine, name -> List.of(), () -> {});
 
     @BeforeEach

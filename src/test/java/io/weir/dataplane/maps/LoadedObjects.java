@@ -1,0 +1,24 @@
+package io.weir.dataplane.maps;
+
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.dataplane.abi.Sizes;
+import io.weir.linux.bpf.BpfMap;
+import java.util.Map;
+
+/** Loads the data path's maps and programs in one call. */
+public final class LoadedObjects {
+
+    private LoadedObjects() {}
+
+    /** Like {@link BpfObjects#begin}, but also waits until the kernel has accepted the programs. */
+    public static BpfObjects load(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
+        BpfObjects objects = BpfObjects.begin(files, sizes, existing);
+        try {
+            objects.awaitPrograms();
+            return objects;
+        } catch (RuntimeException refused) {
+            objects.close();
+            throw refused;
+        }
+    }
+}
