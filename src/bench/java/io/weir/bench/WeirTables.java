@@ -94,7 +94,7 @@ final class WeirTables implements AutoCloseable {
 
     /** Creates tables with traffic counters and flow events enabled, as with {@code :stats-enabled}. */
     static WeirTables withStatistics(int connections, Wire wire) {
-        return new WeirTables(new Sizes(connections, true), wire, TCP);
+        return new WeirTables(new Sizes(connections, true, 0), wire, TCP);
     }
 
     private WeirTables(Sizes sizes, Wire wire, int protocol) {

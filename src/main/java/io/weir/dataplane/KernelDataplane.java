@@ -92,7 +92,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
                 FlowTable.addVips(flows, filter);
             }
         });
-        this.halfOpen = new HalfOpenTargets(flows, counters);
+        this.halfOpen = new HalfOpenTargets(flows, counters, System::nanoTime);
         this.commands = new FlowCommands(objects);
         tables.settings().writeReplicates(Sizes.of(settings).shadows() > 0);
         if (Sizes.of(settings).shadows() == 0) {

@@ -18,6 +18,7 @@ import io.weir.model.TranslatedSource;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +32,7 @@ public final class PinnedDataplane implements AutoCloseable {
     private PinnedDataplane(PinDirectory pins, Map<String, BpfMap> maps) {
         this.pins = pins;
         this.maps = maps;
-        this.tables = new ConfigTables(this::map);
+        this.tables = new ConfigTables(this::map, Set::of);
     }
 
     /**

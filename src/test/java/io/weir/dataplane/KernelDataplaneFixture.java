@@ -87,8 +87,8 @@ abstract class KernelDataplaneFixture {
                                 ServiceOptions.Flag.REJECT_UNNAMED),
                         Duration.ofMillis(4500)));
         dataplane.apply(new Write.PutService(
-                new Image.ServiceKey(Optional.of(IpAddress.parse("2001:db8::1")), 0, 80, Protocol.TCP), service));
-        dataplane.apply(new Write.PutService(new Image.ServiceKey(Optional.empty(), 2, 80, Protocol.UDP), service));
+                new Image.ServiceKey(Optional.of(IpAddress.parse("2001:db8::1")), 0, 80, 0, Protocol.TCP), service));
+        dataplane.apply(new Write.PutService(new Image.ServiceKey(Optional.empty(), 2, 80, 0, Protocol.UDP), service));
     }
 
     static KernelDataplane open(Settings settings) {

@@ -93,7 +93,7 @@ final class TrafficLab {
         dataplane.apply(new Write.PutPort(80, 1));
         dataplane.apply(new Write.PutPort(8080, 4));
         dataplane.apply(new Write.PutService(
-                new Image.ServiceKey(Optional.of(IpAddress.parse(vip)), 0, 80, Protocol.TCP),
+                new Image.ServiceKey(Optional.of(IpAddress.parse(vip)), 0, 80, 0, Protocol.TCP),
                 new Image.Service(1, 1, NO_OPTIONS)));
         for (String name : List.of("front", "back")) {
             int index = NetworkInterfaces.index(name).orElseThrow();

@@ -115,7 +115,7 @@ class TrafficTest {
      */
     @Test
     void connection_of_a_removed_listener_survives_a_restart() throws Exception {
-        Image.ServiceKey anywhere = new Image.ServiceKey(Optional.empty(), 2, 80, Protocol.TCP);
+        Image.ServiceKey anywhere = new Image.ServiceKey(Optional.empty(), 2, 80, 0, Protocol.TCP);
         KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET));
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
@@ -123,7 +123,7 @@ class TrafficTest {
                 first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(anywhere));
                 first.apply(new Write.RemoveService(
-                        new Image.ServiceKey(Optional.of(IpAddress.parse(TrafficLab.VIP)), 0, 80, Protocol.TCP)));
+                        new Image.ServiceKey(Optional.of(IpAddress.parse(TrafficLab.VIP)), 0, 80, 0, Protocol.TCP)));
                 conversation.exchange(1);
             }
             try (KernelDataplane _ = lab.inside("lb", () -> TrafficLab.reopen(settings))) {

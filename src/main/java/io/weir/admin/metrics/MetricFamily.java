@@ -19,10 +19,6 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
         record Times(List<String> labelValues, Distribution distribution) implements Sample {}
     }
 
-    MetricFamily(String name, Type type, String help, List<String> labels) {
-        this(name, type, help, labels, new ArrayList<>());
-    }
-
     /** Creates the metric families of one scrape, and keeps them in the order of creation. */
     static final class Page {
         private final List<MetricFamily> families = new ArrayList<>();
@@ -37,7 +33,7 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
         }
 
         MetricFamily add(String name, Type type, String help, String... labels) {
-            families.add(new MetricFamily(name, type, help, List.of(labels)));
+            families.add(new MetricFamily(name, type, help, List.of(labels), new ArrayList<>()));
             return families.getLast();
         }
 

@@ -9,7 +9,6 @@ import io.weir.cli.Configuration;
 import io.weir.config.setup.Network;
 import io.weir.dataplane.TrialLoad;
 import io.weir.linux.Libc;
-import io.weir.linux.PermissionAdvice;
 import io.weir.model.Desired;
 import io.weir.node.host.Finding;
 import io.weir.node.host.HostListeners;
@@ -33,10 +32,6 @@ public final class Doctor {
     private final Network network;
     private final boolean isPrivileged;
     private final List<Finding> findings = new ArrayList<>();
-
-    public Doctor(Network network) {
-        this(network, PermissionAdvice.mayReadMaps());
-    }
 
     /** @param isPrivileged whether this user may read the data path and see other users' processes */
     public Doctor(Network network, boolean isPrivileged) {

@@ -22,6 +22,7 @@ import io.weir.config.setup.Network;
 import io.weir.dataplane.TrialLoad;
 import io.weir.engine.RefusedException;
 import io.weir.engine.plan.TrialPlan;
+import io.weir.linux.PermissionAdvice;
 import io.weir.model.Cluster;
 import io.weir.model.Desired;
 import io.weir.model.NodeLocation;
@@ -318,6 +319,6 @@ public final class LocalServices implements CommandServices {
 
     @Override
     public List<Finding> examine(Path config) {
-        return new Doctor(network()).examine(config, () -> loadForDoctor(config));
+        return new Doctor(network(), PermissionAdvice.mayReadMaps()).examine(config, () -> loadForDoctor(config));
     }
 }

@@ -37,11 +37,7 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     public Sizes(int maxConnections) {
-        this(maxConnections, false);
-    }
-
-    public Sizes(int maxConnections, boolean totals) {
-        this(maxConnections, totals, 0);
+        this(maxConnections, false, 0);
     }
 
     public static Sizes of(Settings settings) {

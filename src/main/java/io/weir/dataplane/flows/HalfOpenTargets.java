@@ -30,10 +30,6 @@ public final class HalfOpenTargets {
     private long readAt;
     private long lastReadNanos;
 
-    public HalfOpenTargets(BpfMap table, Counters counters) {
-        this(table, counters, System::nanoTime);
-    }
-
     public HalfOpenTargets(BpfMap table, Counters counters, LongSupplier nanos) {
         this.nanos = nanos;
         this.readAt = nanos.getAsLong() - FRESH_NANOS;

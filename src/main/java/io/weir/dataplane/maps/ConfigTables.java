@@ -38,12 +38,10 @@ public final class ConfigTables implements AutoCloseable {
     /** Whether a listener has changed since the last {@link #tidy}, which may have left map entries unused. */
     private boolean mayHaveUnused;
 
-    /** @param maps looks up a map by name; the caller closes the maps */
-    public ConfigTables(Function<String, BpfMap> maps) {
-        this(maps, Set::of);
-    }
-
-    /** @param sourcesOfFlows supplies the keys in the map {@code sources} that existing flows use */
+    /**
+     * @param maps looks up a map by name; the caller closes the maps
+     * @param sourcesOfFlows supplies the keys in the map {@code sources} that existing flows use
+     */
     public ConfigTables(Function<String, BpfMap> maps, Supplier<Set<Integer>> sourcesOfFlows) {
         this.sources = new SourceTable(maps, () -> usedSources(sourcesOfFlows.get()));
         this.targets = new TargetTable(maps);

@@ -68,12 +68,8 @@ public record Image(
             staying = staying.stream().sorted().toList();
         }
 
-        public Slots(List<Integer> targets) {
-            this(targets, List.of());
-        }
-
         public static Slots of(int... targets) {
-            return new Slots(PackedIndices.copyOf(targets));
+            return new Slots(PackedIndices.copyOf(targets), List.of());
         }
 
         public int[] toArray() {
@@ -94,15 +90,11 @@ public record Image(
     public record ServiceKey(
             Optional<IpAddress> address, int interfaceIndex, int port, int portBits, Protocol protocol) {
 
-        public ServiceKey(Optional<IpAddress> address, int interfaceIndex, int port, Protocol protocol) {
-            this(address, interfaceIndex, port, 0, protocol);
-        }
-
         /** Returns the keys that cover a port range: one key for each aligned block of ports. */
         public static List<ServiceKey> of(
                 Optional<IpAddress> address, int interfaceIndex, PortRange ports, Protocol protocol) {
             return ports.isOnePort()
-                    ? List.of(new ServiceKey(address, interfaceIndex, ports.first(), protocol))
+                    ? List.of(new ServiceKey(address, interfaceIndex, ports.first(), 0, protocol))
                     : ports.blocks().stream()
                             .map(block ->
                                     new ServiceKey(address, interfaceIndex, block.first(), portBits(block), protocol))
@@ -177,10 +169,6 @@ public record Image(
             guarded = Set.copyOf(guarded);
         }
 
-        public Parameters(Settings.Timeouts timeouts, boolean events, boolean totals, int seed, RateLimits limits) {
-            this(timeouts, events, totals, seed, limits, 0, HashKey.NONE, Set.of(), Map.of(), Map.of());
-        }
-
         /** Returns a copy with new values for three fields. They are stored outside the settings map. */
         public Parameters with(
                 Set<Integer> interfaces, Map<Integer, Integer> connections, Map<Integer, Set<Integer>> retiring) {
@@ -189,7 +177,7 @@ public record Image(
         }
 
         public Parameters(Settings.Timeouts timeouts, boolean events, boolean totals, int seed) {
-            this(timeouts, events, totals, seed, RateLimits.NONE);
+            this(timeouts, events, totals, seed, RateLimits.NONE, 0, HashKey.NONE, Set.of(), Map.of(), Map.of());
         }
     }
 }

@@ -39,7 +39,7 @@ class BpfObjectsTest {
 
     @Test
     void maps_have_the_requested_sizes() {
-        try (BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(50_000, true), Map.of())) {
+        try (BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(50_000, true, 0), Map.of())) {
             assertThat(objects.map(MapShape.FLOWS).info().maxEntries()).isEqualTo(4672);
             assertThat(objects.map(MapShape.TOTALS).info().maxEntries()).isEqualTo(50_000);
         }

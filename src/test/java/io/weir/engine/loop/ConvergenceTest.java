@@ -388,7 +388,7 @@ class ConvergenceTest {
          * is about to be removed may briefly use the new routes.
          */
         private static ServiceKey place(ServiceKey key) {
-            return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), Protocol.TCP);
+            return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);
         }
 
         private static Cidr prefix(SourceRoute route) {
@@ -400,13 +400,13 @@ class ConvergenceTest {
             for (Protocol protocol : proxy.listen().protocols()) {
                 int port = proxy.listen().port();
                 if (proxy.listen().address().isPresent()) {
-                    keys.add(new ServiceKey(proxy.listen().address(), 0, port, protocol));
+                    keys.add(new ServiceKey(proxy.listen().address(), 0, port, 0, protocol));
                 } else {
                     proxy.listen().interfaces().stream()
                             .filter(present::contains)
                             .map(indices::get)
                             .filter(java.util.Objects::nonNull)
-                            .forEach(index -> keys.add(new ServiceKey(Optional.empty(), index, port, protocol)));
+                            .forEach(index -> keys.add(new ServiceKey(Optional.empty(), index, port, 0, protocol)));
                 }
             }
             return keys;
