@@ -2,6 +2,7 @@ package io.weir.admin;
 
 import io.javalin.http.HttpResponseException;
 import io.weir.api.InterruptedWaitException;
+import io.weir.config.schema.EnumKeywords;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
@@ -9,7 +10,6 @@ import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Endpoint;
 import io.weir.model.Spelling;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
@@ -32,7 +32,7 @@ public final class HttpErrors {
             case RefusedException refused ->
                 new HttpError(
                         status(refused.reason()),
-                        kebab(refused.reason()),
+                        EnumKeywords.of(refused.reason()),
                         refused.getMessage() + suggestion(refused, status));
             case DataplaneException refused ->
                 unavailable(
@@ -78,9 +78,5 @@ public final class HttpErrors {
             case INVALID_GROUP, INVALID_ROUTE, UNSUPPORTED, UNRESOLVED_NAME -> 422;
             case NOT_CONFIGURED, BUSY, CLOSED -> 503;
         };
-    }
-
-    public static String kebab(Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

@@ -24,15 +24,14 @@ import io.weir.engine.image.Image;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
 import io.weir.model.Desired;
-import io.weir.model.Destination;
 import io.weir.model.Endpoint;
-import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.Settings.OnStop;
 import io.weir.node.checks.TargetProbes;
 import io.weir.node.host.DsrCheckRoutes;
 import io.weir.node.host.EndpointProbes;
 import io.weir.node.host.HostListeners;
+import io.weir.node.host.HostObstacles;
 import io.weir.node.host.HostView;
 import io.weir.node.host.HostWatch;
 import io.weir.node.host.InferredRoles;
@@ -71,7 +70,6 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * A running Weir instance. The constructor starts its components from top to bottom, and {@link #close} stops them in
@@ -245,11 +243,7 @@ public final class Node implements AutoCloseable {
             clusterService.ifPresent(ClusterService::networkChanged);
         };
         Set<Endpoint> fixedTargets = desired.proxies().stream()
-                .flatMap(Proxy::groups)
-                .flatMap(group -> group.targets().stream())
-                .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
-                        ? Stream.of(fixed.endpoint())
-                        : Stream.of())
+                .flatMap(proxy -> HostObstacles.fixedTargets(proxy).stream())
                 .collect(Collectors.toUnmodifiableSet());
         resources
                 .add(new HostWatch(engine, HostView.ofKernel(), onChange), HostWatch::close)

@@ -6,10 +6,10 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.weir.admin.HttpErrors;
 import io.weir.admin.routes.Shape;
 import io.weir.admin.views.ApiJson;
 import io.weir.admin.views.ConfigShape;
+import io.weir.admin.views.ViewJson;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -156,7 +156,7 @@ final class Schemas {
     private static ObjectNode constants(Class<?> type) {
         ObjectNode schema = type("string");
         ArrayNode names = schema.putArray("enum");
-        Arrays.stream(type.getEnumConstants()).forEach(constant -> names.add(HttpErrors.kebab((Enum<?>) constant)));
+        Arrays.stream(type.getEnumConstants()).forEach(constant -> names.add(ViewJson.kebab((Enum<?>) constant)));
         return schema;
     }
 

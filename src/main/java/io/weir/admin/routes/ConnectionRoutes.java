@@ -2,9 +2,9 @@ package io.weir.admin.routes;
 
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import io.weir.admin.HttpError;
-import io.weir.admin.HttpErrors;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.Route.Access;
+import io.weir.admin.views.ViewJson;
 import io.weir.model.Cidr;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
@@ -59,7 +59,28 @@ public record ConnectionRoutes(ManagedNode node) {
             Optional<Long> packetsForward,
             Optional<Long> bytesForward,
             Optional<Long> packetsReverse,
-            Optional<Long> bytesReverse) {}
+            Optional<Long> bytesReverse) {
+
+        public static ConnectionView of(
+                Flow flow, Optional<String> proxy, Optional<String> target, Optional<TranslatedSource> source) {
+            return new ConnectionView(
+                    flow.protocol(),
+                    flow.client().toString(),
+                    flow.vip().toString(),
+                    proxy,
+                    target,
+                    source.map(translated -> translated.peer().toString()),
+                    flow.state(),
+                    flow.age().toSeconds(),
+                    flow.idle().toSeconds(),
+                    flow.splice().isPresent(),
+                    flow.sniRoute(),
+                    flow.totals().map(Flow.Totals::packetsToTarget),
+                    flow.totals().map(Flow.Totals::bytesToTarget),
+                    flow.totals().map(Flow.Totals::packetsToClient),
+                    flow.totals().map(Flow.Totals::bytesToClient));
+        }
+    }
 
     /**
      * @param next the value of {@code ?after} for the next page; null on the last page. It is written first, so that a
@@ -167,10 +188,10 @@ public record ConnectionRoutes(ManagedNode node) {
 
     private static <E extends Enum<E>> E constant(E[] all, String text) {
         return Arrays.stream(all)
-                .filter(one -> HttpErrors.kebab(one).equalsIgnoreCase(text))
+                .filter(one -> ViewJson.kebab(one).equalsIgnoreCase(text))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("write one of "
-                        + Arrays.stream(all).map(HttpErrors::kebab).collect(Collectors.joining(", "))));
+                        + Arrays.stream(all).map(ViewJson::kebab).collect(Collectors.joining(", "))));
     }
 
     private synchronized <T> T oneAtATime(Supplier<T> walk) {
@@ -206,23 +227,9 @@ public record ConnectionRoutes(ManagedNode node) {
 
     private static ConnectionView view(Entry entry, Optional<TranslatedSource> source) {
         Flow flow = entry.flow();
-
-        return new ConnectionView(
-                flow.protocol(),
-                flow.client().toString(),
-                flow.vip().toString(),
-                entry.proxy(),
-                entry.target().map(target -> target.orPort(flow.target().port()).toString()),
-                source.map(translated -> translated.peer().toString()),
-                flow.state(),
-                flow.age().toSeconds(),
-                flow.idle().toSeconds(),
-                flow.splice().isPresent(),
-                flow.sniRoute(),
-                flow.totals().map(Flow.Totals::packetsToTarget),
-                flow.totals().map(Flow.Totals::bytesToTarget),
-                flow.totals().map(Flow.Totals::packetsToClient),
-                flow.totals().map(Flow.Totals::bytesToClient));
+        Optional<String> target =
+                entry.target().map(known -> known.orPort(flow.target().port()).toString());
+        return ConnectionView.of(flow, entry.proxy(), target, source);
     }
 
     private Totals totals(Request request) {

@@ -1,7 +1,7 @@
 package io.weir.admin.routes;
 
-import io.weir.admin.HttpErrors;
 import io.weir.admin.ManagedNode;
+import io.weir.admin.views.ViewJson;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
 import java.util.List;
@@ -57,7 +57,7 @@ record RateLimitRoutes(ManagedNode node) {
 
     private static Rate.Count count(Fields fields) {
         List<Rate.Count> known = List.of(Rate.Count.values());
-        List<String> words = known.stream().map(HttpErrors::kebab).toList();
+        List<String> words = known.stream().map(ViewJson::kebab).toList();
         return known.get(words.indexOf(fields.oneOf("count", words)));
     }
 

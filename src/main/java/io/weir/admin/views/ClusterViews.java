@@ -1,6 +1,5 @@
 package io.weir.admin.views;
 
-import io.weir.admin.HttpErrors;
 import io.weir.api.Cluster;
 import io.weir.api.ClusterNode;
 import io.weir.api.ClusterStatus;
@@ -153,7 +152,7 @@ public final class ClusterViews {
         ClusterStatus status = cluster.status();
         Optional<ClusterNode> self = status.node().flatMap(status::find);
         return new ClusterView(
-                HttpErrors.kebab(status.state()),
+                ViewJson.kebab(status.state()),
                 status.node().map(NodeId::name),
                 status.node().map(cluster::nameOf),
                 names(status, cluster),
@@ -181,9 +180,9 @@ public final class ClusterViews {
     private static Map<String, Integer> counts(ClusterStatus status) {
         Map<String, Integer> counts = new TreeMap<>();
         for (ClusterNode.State state : ClusterNode.State.values()) {
-            counts.put(HttpErrors.kebab(state), 0);
+            counts.put(ViewJson.kebab(state), 0);
         }
-        status.nodes().forEach(node -> counts.merge(HttpErrors.kebab(node.state()), 1, Integer::sum));
+        status.nodes().forEach(node -> counts.merge(ViewJson.kebab(node.state()), 1, Integer::sum));
         return counts;
     }
 

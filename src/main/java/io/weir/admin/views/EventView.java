@@ -1,6 +1,5 @@
 package io.weir.admin.views;
 
-import io.weir.admin.HttpErrors;
 import io.weir.engine.Notice;
 import io.weir.engine.RouteChange;
 import io.weir.model.Endpoint;
@@ -98,7 +97,7 @@ public record EventView(
             case Notice.MemberNotice(var node, var change, var detail) ->
                 new EventView(
                         "cluster",
-                        "node-" + HttpErrors.kebab(change),
+                        "node-" + ViewJson.kebab(change),
                         now(),
                         Optional.empty(),
                         Optional.empty(),
@@ -113,11 +112,11 @@ public record EventView(
     public static EventView of(Sourced<FlowEvent> sourced) {
         FlowEvent event = sourced.event();
         FlowEvent.Connection connection = event.connection();
-        String peers = HttpErrors.kebab(connection.protocol()) + " " + connection.client() + " to " + connection.vip()
+        String peers = ViewJson.kebab(connection.protocol()) + " " + connection.client() + " to " + connection.vip()
                 + sourced.source().map(source -> " as " + source.peer()).orElse("");
         String state = event instanceof FlowEvent.Opened ? "opened" : "closed";
         String detail = event instanceof FlowEvent.Closed closed
-                ? peers + ", " + HttpErrors.kebab(closed.ending()) + " after "
+                ? peers + ", " + ViewJson.kebab(closed.ending()) + " after "
                         + closed.duration().toMillis() + " ms, "
                         + Plural.of(closed.totals().bytesToTarget(), "byte") + " to target, "
                         + closed.totals().bytesToClient() + " to client"
@@ -133,10 +132,10 @@ public record EventView(
     }
 
     public static EventView of(RouteChange change) {
-        String state = HttpErrors.kebab(change.action());
+        String state = ViewJson.kebab(change.action());
         return new EventView(
                 ROUTES,
-                HttpErrors.kebab(change.kind()) + "-route-" + state,
+                ViewJson.kebab(change.kind()) + "-route-" + state,
                 now(),
                 Optional.of(change.proxy()),
                 Optional.empty(),
@@ -182,7 +181,7 @@ public record EventView(
     }
 
     private static EventView of(String kind, String typePrefix, ProxyTarget target, Enum<?> state, String detail) {
-        return of(kind, typePrefix + HttpErrors.kebab(state), target, HttpErrors.kebab(state), detail);
+        return of(kind, typePrefix + ViewJson.kebab(state), target, ViewJson.kebab(state), detail);
     }
 
     private static EventView of(String kind, String type, ProxyTarget target, String state, String detail) {

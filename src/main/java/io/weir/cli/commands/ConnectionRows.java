@@ -61,7 +61,8 @@ final class ConnectionRows {
         List<ConnectionView> page = new ArrayList<>();
         table.accept((flow, source) -> {
             if (wanted.test(flow)) {
-                page.add(of(flow, source));
+                page.add(ConnectionView.of(
+                        flow, Optional.empty(), Optional.of(flow.target().toString()), source));
             }
             boolean more = printer.printed() + page.size() < limit;
             if (page.size() == PAGE_SIZE) {
@@ -71,24 +72,5 @@ final class ConnectionRows {
             return more;
         });
         printer.print(page);
-    }
-
-    private static ConnectionView of(Flow flow, Optional<TranslatedSource> source) {
-        return new ConnectionView(
-                flow.protocol(),
-                flow.client().toString(),
-                flow.vip().toString(),
-                Optional.empty(),
-                Optional.of(flow.target().toString()),
-                source.map(translated -> translated.peer().toString()),
-                flow.state(),
-                flow.age().toSeconds(),
-                flow.idle().toSeconds(),
-                flow.splice().isPresent(),
-                flow.sniRoute(),
-                flow.totals().map(Flow.Totals::packetsToTarget),
-                flow.totals().map(Flow.Totals::bytesToTarget),
-                flow.totals().map(Flow.Totals::packetsToClient),
-                flow.totals().map(Flow.Totals::bytesToClient));
     }
 }

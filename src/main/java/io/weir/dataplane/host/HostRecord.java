@@ -152,7 +152,8 @@ public final class HostRecord {
             return List.of();
         }
         try (Stream<Path> files = Files.list(DIRECTORY)) {
-            return files.map(file -> Path.of("/", name(file).replace("%2f", "/").replace("%25", "%")))
+            return files.map(file -> Path.of(
+                            "/", PinDirectory.name(file).replace("%2f", "/").replace("%25", "%")))
                     .filter(Files::isDirectory)
                     .sorted()
                     .toList();
@@ -211,10 +212,6 @@ public final class HostRecord {
         }
     }
 
-    private static String name(Path path) {
-        return String.valueOf(path.getFileName());
-    }
-
     private void store() {
         try {
             if (entries.isEmpty()) {
@@ -223,7 +220,7 @@ public final class HostRecord {
             }
             // Write the temporary file outside the directory, or other processes would mistake it for a record.
             OwnFiles.replaceBy(
-                    DIRECTORY.resolveSibling(name(file.path()) + ".new"),
+                    DIRECTORY.resolveSibling(PinDirectory.name(file.path()) + ".new"),
                     file.path(),
                     entries.stream()
                             .map(entry -> entry.kind() + "\t" + entry.subject() + "\t" + entry.before())

@@ -152,7 +152,8 @@ public final class HostObstacles {
         return services.stream().flatMap(service -> service.targets().stream()).collect(Collectors.toSet());
     }
 
-    private static Set<Endpoint> fixedTargets(Proxy proxy) {
+    /** Returns the targets that are configured by IP address, not by host name. */
+    public static Set<Endpoint> fixedTargets(Proxy proxy) {
         return proxy.groups()
                 .flatMap(group -> group.targets().stream())
                 .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
