@@ -12,11 +12,9 @@ import java.util.List;
 import java.util.Optional;
 
 /** Routes that read, reload or replace the whole configuration. */
-public final class ConfigRoutes {
+public record ConfigRoutes(ManagedNode node) {
 
     private static final String DRY_RUN = "dry-run";
-
-    private final ManagedNode node;
 
     /** @param changes the changes made, or in a dry run the changes that would be made */
     public record ReloadView(boolean success, String message, List<ChangeView> changes) {}
@@ -34,10 +32,6 @@ public final class ConfigRoutes {
         static ChangeView of(Change change) {
             return new ChangeView(change.path(), change.before(), change.after(), change.needsRestart());
         }
-    }
-
-    ConfigRoutes(ManagedNode node) {
-        this.node = node;
     }
 
     List<Route> routes() {

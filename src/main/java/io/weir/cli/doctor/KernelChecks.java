@@ -14,16 +14,14 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-public final class KernelChecks {
+/**
+ * Checks the kernel's settings and limits for {@code weir doctor}.
+ *
+ * @param root the directory that contains proc and sys
+ */
+public record KernelChecks(Path root) {
 
     private static final int WARNING_PERCENT = 90;
-
-    private final Path root;
-
-    /** @param root the directory that contains proc and sys */
-    public KernelChecks(Path root) {
-        this.root = root;
-    }
 
     public List<Finding> features() {
         String version = System.getProperty("os.version", "");

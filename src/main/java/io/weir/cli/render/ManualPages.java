@@ -15,7 +15,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** Generates the manual pages of the program and of each command from their help texts, in the format of man(7). */
-public final class ManualPages {
+public record ManualPages(CommandLine program) {
 
     private static final String FILES = """
         /etc/weir/weir.edn  The configuration, see weir.edn(5). The service runs it, and it is the default of -c for every command but run.
@@ -28,12 +28,6 @@ public final class ManualPages {
         /usr/share/doc/weir  The manual: README.md lists the pages in docs. To diagnose a problem, begin with docs/troubleshooting.md.
         /usr/share/weir  Alert rules for Prometheus, and a dashboard for Grafana.
         """;
-
-    private final CommandLine program;
-
-    public ManualPages(CommandLine program) {
-        this.program = program;
-    }
 
     /** The pages by their names, as in {@code weir-status}. */
     public Map<String, String> pages() {

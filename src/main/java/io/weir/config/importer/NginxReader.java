@@ -8,17 +8,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Parses nginx's files into directives, and replaces each {@code include} with the included directives. */
-final class NginxReader {
-
-    private final Draft draft;
-    /** The top-level file. nginx resolves relative includes against its directory, even in nested files. */
-    private final Path main;
-
-    NginxReader(Draft draft, Path main) {
-        this.draft = draft;
-        this.main = main;
-    }
+/**
+ * Parses nginx's files into directives, and replaces each {@code include} with the included directives.
+ *
+ * @param main the top-level file. nginx resolves relative includes against its directory, even in nested files.
+ */
+record NginxReader(Draft draft, Path main) {
 
     List<Directive> directives(List<String> lines) {
         List<Directive> directives = new ArrayList<>();

@@ -20,17 +20,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /** Finds parts of a configuration that are valid alone but contradict each other, and reports their lines. */
-public final class Contradictions {
-
-    private final List<Integer> indices;
-    private final Lines lines;
-    private final ConfigFindings findings;
-
-    private Contradictions(List<Integer> indices, Lines lines, ConfigFindings findings) {
-        this.indices = indices;
-        this.lines = lines;
-        this.findings = findings;
-    }
+public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings findings) {
 
     /** Reports all contradictions to {@code findings}. {@code proxies} has the valid proxies, by index in the file. */
     public static void find(

@@ -13,15 +13,9 @@ import java.util.TreeMap;
  * interface: they would interfere with each other's packets, and before Linux 6.6 their TC filters would replace each
  * other.
  */
-public final class OwnedInterfaces {
+public record OwnedInterfaces(HostRecord record) {
 
     static final String KIND = "interface";
-
-    private final HostRecord record;
-
-    public OwnedInterfaces(HostRecord record) {
-        this.record = record;
-    }
 
     /**
      * Claims an interface for this data path.

@@ -13,12 +13,10 @@ import java.util.Map;
 import java.util.Set;
 
 /** The map {@code retiring_links}: interfaces that stay attached only for connections of removed listeners. */
-final class RetiringTable {
+record RetiringTable(BpfMap map) {
 
     /** Each interface has one entry with this proxy number. The data path reads only these entries. */
     private static final int NO_PROXY = 0;
-
-    private final BpfMap map;
 
     private record Key(int interfaceIndex, int proxy) {
 
@@ -28,10 +26,6 @@ final class RetiringTable {
             RetiringLink.PROXY.set(key, proxy);
             return key;
         }
-    }
-
-    RetiringTable(BpfMap map) {
-        this.map = map;
     }
 
     Map<Integer, Set<Integer>> read() {

@@ -7,8 +7,12 @@ import io.weir.linux.Libc;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Adds and removes blackhole host routes in the calling thread's network namespace. */
-public final class BlackholeRoutes {
+/**
+ * Adds and removes blackhole host routes in the calling thread's network namespace.
+ *
+ * @param metric a non-zero route metric that distinguishes this instance's routes from those of other instances
+ */
+public record BlackholeRoutes(int metric) {
 
     private static final int RTM_NEWROUTE = 24;
     private static final int RTM_DELROUTE = 25;
@@ -19,13 +23,6 @@ public final class BlackholeRoutes {
 
     /** The routing protocol id that marks Weir's routes. /etc/iproute2/rt_protos assigns it to no routing daemon. */
     private static final int PROTOCOL = 87;
-
-    private final int metric;
-
-    /** @param metric a non-zero route metric that distinguishes this instance's routes from those of other instances */
-    public BlackholeRoutes(int metric) {
-        this.metric = metric;
-    }
 
     /** Returns the routes with this instance's protocol id and metric, from all routing tables. */
     public List<KernelRoutes.Route> all() {

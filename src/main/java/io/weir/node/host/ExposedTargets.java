@@ -19,8 +19,12 @@ import java.util.function.Predicate;
 /**
  * Finds targets that clients can reach directly on every port. This is possible because Weir enables IP forwarding. If
  * the firewall's effect is unknown, this class either says so in its warning or gives no warning.
+ *
+ * @param passes whether the firewall lets a packet through
+ * @param caveat the text that precedes the warning if the firewall's effect is uncertain
+ * @param interfaces whether this host has an interface with a given name
  */
-public final class ExposedTargets {
+public record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate<String> interfaces) {
 
     private static final String LOOPBACK = "lo";
     private static final int MAX_LISTED = 3;
@@ -28,21 +32,6 @@ public final class ExposedTargets {
     /** The files that list the legacy iptables tables in use. The rules of such tables are invisible to nft. */
     private static final List<Path> LEGACY = List.of(
             Path.of("/proc/thread-self/net/ip_tables_names"), Path.of("/proc/thread-self/net/ip6_tables_names"));
-
-    private final Predicate<FirewallPacket> passes;
-    private final String caveat;
-    private final Predicate<String> interfaces;
-
-    /**
-     * @param passes whether the firewall lets a packet through
-     * @param caveat the text that precedes the warning if the firewall's effect is uncertain
-     * @param interfaces whether this host has an interface with a given name
-     */
-    ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate<String> interfaces) {
-        this.passes = passes;
-        this.caveat = caveat;
-        this.interfaces = interfaces;
-    }
 
     /**
      * Creates the check for the calling thread's network namespace.

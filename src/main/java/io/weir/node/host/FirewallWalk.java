@@ -6,8 +6,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Evaluates nftables rules for a packet, to find out whether a given outcome (accept or drop) is certain. */
-final class FirewallWalk {
+/**
+ * Evaluates nftables rules for a packet, to find out whether a given outcome (accept or drop) is certain.
+ *
+ * @param rules the rules of each chain, by {@link Firewall#key}
+ * @param wanted the outcome to prove: ACCEPTED or DROPPED
+ */
+record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Outcome wanted) {
 
     private static final int MAX_JUMPS = 32;
 
@@ -22,20 +27,6 @@ final class FirewallWalk {
         ENDED,
         /** The outcome is unknown, because it depends on a rule that cannot be evaluated. */
         UNSURE
-    }
-
-    private final Map<String, List<JsonNode>> rules;
-    private final FirewallPacket packet;
-    private final Outcome wanted;
-
-    /**
-     * @param rules the rules of each chain, by {@link Firewall#key}
-     * @param wanted the outcome to prove: ACCEPTED or DROPPED
-     */
-    FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Outcome wanted) {
-        this.rules = rules;
-        this.packet = packet;
-        this.wanted = wanted;
     }
 
     /** @param jumps the number of jumps that led to the chain */
