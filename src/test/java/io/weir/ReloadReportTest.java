@@ -9,7 +9,7 @@ import io.weir.config.ConfigFile;
 import io.weir.engine.RouteChange;
 import io.weir.model.Change;
 import io.weir.model.Subscription;
-import io.weir.node.host.NodeSummary;
+import io.weir.node.host.SystemdNotifier;
 import io.weir.node.reload.ReloadRecord;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ class ReloadReportTest extends ReloadFixture {
         ended = () -> {
             assertThat(ReloadRecord.read(directory.resolve("record")).flatMap(ReloadRecord.Entry::result))
                     .isEmpty();
-            told.add(NodeSummary.of(snapshot()));
+            told.add(SystemdNotifier.summary(snapshot()));
         };
         write("", "");
         reload();

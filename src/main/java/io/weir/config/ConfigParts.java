@@ -1,7 +1,8 @@
 package io.weir.config;
 
 import io.weir.config.edn.ConfigFindings;
-import io.weir.config.edn.PlainTree;
+import io.weir.config.edn.Edn;
+import io.weir.config.edn.Excerpt;
 import io.weir.config.keys.GroupKind;
 import io.weir.config.keys.HealthCheckKeys;
 import io.weir.config.keys.ProxyKeys;
@@ -16,8 +17,11 @@ import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Parses a configuration, or a part of one, that an API client sends as JSON. It is validated like a configuration
@@ -32,7 +36,7 @@ public final class ConfigParts {
     private ConfigParts() {}
 
     public static ConfigFile file(Object tree) {
-        return ConfigFile.read(PlainTree.edn(tree), "");
+        return ConfigFile.read(edn(tree), "");
     }
 
     /** Parses one item of {@code :proxies}, taking default values from {@code settings}. */
@@ -77,10 +81,35 @@ public final class ConfigParts {
 
     private static <T> T read(Object tree, Reader<T> reader) {
         ConfigFindings findings = new ConfigFindings();
-        Optional<T> read = reader.read(new Value(PlainTree.edn(tree), "", findings));
+        Optional<T> read = reader.read(new Value(edn(tree), "", findings));
         if (read.isEmpty() || !findings.errors().isEmpty()) {
             throw ConfigException.of("", findings.errors());
         }
         return read.get();
+    }
+
+    /** Converts trees of maps, lists and plain values to EDN without line numbers. */
+    static Edn edn(@Nullable Object tree) {
+        return switch (tree) {
+            case null -> new Edn.Nil(Edn.NO_LINE);
+            case Map<?, ?> map -> new Edn.Table(entries(map), Edn.NO_LINE);
+            case List<?> list ->
+                new Edn.Vector(list.stream().map(ConfigParts::edn).toList(), Edn.NO_LINE);
+            case String text -> new Edn.Text(text, Edn.NO_LINE);
+            case Integer number -> new Edn.Whole(number, Edn.NO_LINE);
+            case Long number -> new Edn.Whole(number, Edn.NO_LINE);
+            case Double number -> new Edn.Fraction(number, Edn.NO_LINE);
+            case Boolean flag -> new Edn.Flag(flag, Edn.NO_LINE);
+            case Optional<?> optional when optional.isEmpty() -> new Edn.Nil(Edn.NO_LINE);
+            case Number number -> new Edn.Foreign("the number " + Excerpt.of(number.toString()), Edn.NO_LINE);
+            default -> throw new IllegalArgumentException("no plain value: " + tree.getClass());
+        };
+    }
+
+    private static List<Edn.Entry> entries(Map<?, ?> map) {
+        List<Edn.Entry> entries = new ArrayList<>();
+        map.forEach(
+                (key, value) -> entries.add(new Edn.Entry(new Edn.Word(String.valueOf(key), Edn.NO_LINE), edn(value))));
+        return entries;
     }
 }

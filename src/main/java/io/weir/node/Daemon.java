@@ -15,7 +15,6 @@ import io.weir.model.Outage;
 import io.weir.model.Settings;
 import io.weir.node.host.HeapWatch;
 import io.weir.node.host.HostObstacles;
-import io.weir.node.host.NodeSummary;
 import io.weir.node.host.OwnAddress;
 import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.SourceUses;
@@ -116,7 +115,7 @@ public final class Daemon implements RunningNode, Configurations {
     public void awaitReady() {
         node.probes.awaitFirstChecks();
         systemd = SystemdNotifier.ofThisProcess(
-                () -> NodeSummary.of(node.status()),
+                () -> SystemdNotifier.summary(node.status()),
                 () -> node.engine.now() - node.engine.lastTurn() < ENGINE_STALL_MS);
     }
 

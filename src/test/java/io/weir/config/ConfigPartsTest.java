@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.config.edn.Edn;
-import io.weir.config.edn.PlainTree;
 import io.weir.config.schema.Keyword;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
@@ -26,7 +25,7 @@ final class ConfigPartsTest {
     void a_configuration_round_trips_through_its_json_form() {
         Seed.times(200, random -> {
             var desired = new RandomConfig(random.nextLong()).desired();
-            Edn document = PlainTree.edn(plain(ConfigTree.of(desired)));
+            Edn document = ConfigParts.edn(plain(ConfigTree.of(desired)));
             assertThat(ConfigFile.read(document, "").desired()).isEqualTo(desired);
         });
     }

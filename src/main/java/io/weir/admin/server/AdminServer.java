@@ -143,7 +143,7 @@ public final class AdminServer implements AutoCloseable {
     }
 
     private static void answer(Context context, Route route, Request request) {
-        KnownParameters.require(route, request.query());
+        route.requireKnownParameters(request.query());
         if (route.request().isEmpty()) {
             request.refuseBody();
         }

@@ -8,11 +8,13 @@ import io.weir.cli.ControlCharacters;
 import io.weir.cli.ExitCode;
 import io.weir.cli.LogLines;
 import io.weir.cli.LogSetup;
+import io.weir.cli.commands.UsageProblem.WrongValue;
 import io.weir.cli.demo.DemoClient;
 import io.weir.cli.demo.DemoServer;
 import io.weir.cli.render.ManualPages;
 import io.weir.cli.render.Table;
 import java.io.PrintWriter;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -150,10 +152,10 @@ public final class Cli {
     private CommandLine commandLine(boolean verbose, Map<String, Supplier<Object>> commands) {
         CommandLine line = new CommandLine(new WeirCommand(services));
         commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
-        line.registerConverter(Path.class, OptionValues::path);
-        line.registerConverter(Integer.class, OptionValues::integer);
-        line.registerConverter(int.class, OptionValues::integer);
-        line.registerConverter(double.class, OptionValues::decimal);
+        line.registerConverter(Path.class, Cli::parsePath);
+        line.registerConverter(Integer.class, Cli::parseInteger);
+        line.registerConverter(int.class, Cli::parseInteger);
+        line.registerConverter(double.class, Cli::parseDecimal);
         line.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Cli::commandList);
         line.setUsageHelpWidth(Table.WIDTH);
         line.setOut(out);
@@ -228,5 +230,32 @@ public final class Cli {
         return message == null || message.isBlank()
                 ? exception.getClass().getSimpleName()
                 : message.lines().findFirst().orElse("");
+    }
+
+    private static Path parsePath(String text) {
+        if (text.isBlank()) {
+            throw new WrongValue("the file name is empty");
+        }
+        try {
+            return Path.of(text);
+        } catch (InvalidPathException invalid) {
+            throw new WrongValue("the file name cannot be encoded in this locale: start weir with LC_ALL=C.UTF-8");
+        }
+    }
+
+    /** Parses a decimal integer. A leading zero is rejected, because the user may have meant an octal number. */
+    private static int parseInteger(String text) {
+        if (text.matches("-?(0|[1-9][0-9]{0,8})")) {
+            return Integer.parseInt(text);
+        }
+        throw new WrongValue("'" + text + "' is not a whole number: write digits only, as in 30");
+    }
+
+    /** Parses a decimal number. It rejects ambiguous forms that Java's own parser accepts. */
+    private static double parseDecimal(String text) {
+        if (text.matches("-?[0-9]{1,9}(\\.[0-9]{1,9})?")) {
+            return Double.parseDouble(text);
+        }
+        throw new WrongValue("'" + text + "' is not a number: write it as in 0.5");
     }
 }

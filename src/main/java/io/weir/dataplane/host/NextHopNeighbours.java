@@ -119,4 +119,7 @@ public final class NextHopNeighbours {
             LOG.debug("{} on interface {}: {}", hop.address(), hop.interfaceIndex(), gone.getMessage());
         }
     }
+
+    /** A directly connected host that packets are sent to: a target or a gateway. */
+    public record NextHop(int interfaceIndex, IpAddress address) {}
 }

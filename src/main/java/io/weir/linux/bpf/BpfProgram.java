@@ -71,4 +71,7 @@ public final class BpfProgram implements AutoCloseable {
     public void close() {
         descriptor.close();
     }
+
+    /** The id and name of a loaded BPF program. The kernel truncates the name to 15 characters. */
+    public record ProgramInfo(int id, String name) {}
 }

@@ -7,7 +7,7 @@ import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.RawSocket;
 import io.weir.model.Flow;
 import io.weir.stats.FlowStream;
-import io.weir.stats.ProbeRequest;
+import io.weir.stats.FlowStream.ProbeRequest;
 import java.util.concurrent.ThreadLocalRandom;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,6 +1,6 @@
 package io.weir.node.host;
 
-import io.weir.dataplane.host.NextHop;
+import io.weir.dataplane.host.NextHopNeighbours.NextHop;
 import io.weir.linux.net.KernelRoutes.Hop;
 import io.weir.linux.net.KernelRoutes.Route;
 import io.weir.model.Cidr;

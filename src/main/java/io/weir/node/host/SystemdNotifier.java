@@ -1,8 +1,12 @@
 package io.weir.node.host;
 
+import io.weir.engine.Snapshot;
+import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.linux.KernelException;
 import io.weir.linux.NotifySocket;
+import io.weir.model.Plural;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
@@ -127,5 +131,23 @@ public final class SystemdNotifier implements AutoCloseable {
     public void close() {
         thread.interrupt();
         send("STOPPING=1");
+    }
+
+    /** Summarizes a node in one line, for {@code systemctl status}. */
+    public static String summary(Snapshot snapshot) {
+        if (snapshot.proxies().isEmpty()) {
+            return "no proxy, so nothing is forwarded";
+        }
+        List<TargetStatus> targets =
+                snapshot.proxies().stream().flatMap(proxy -> proxy.allTargets()).toList();
+        long zeroWeight =
+                targets.stream().filter(target -> target.weight() == 0).count();
+        String summary = Plural.of(snapshot.proxies().size(), "proxy", "proxies") + ", "
+                + Plural.of(targets.size(), "target")
+                + (zeroWeight == 0 ? "" : ", " + zeroWeight + " of them without new connections");
+        return snapshot.unattached()
+                .flatMap(why -> why.lines().findFirst()) // omit the verifier's log
+                .map(why -> summary + "; " + why)
+                .orElse(summary);
     }
 }

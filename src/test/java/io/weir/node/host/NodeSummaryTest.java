@@ -35,14 +35,14 @@ class NodeSummaryTest {
 
     @Test
     void the_summary_counts_proxies_and_targets() {
-        assertThat(NodeSummary.of(Snapshot.NONE)).isEqualTo("no proxy, so nothing is forwarded");
-        assertThat(NodeSummary.of(SERVES)).isEqualTo("1 proxy, 2 targets");
+        assertThat(SystemdNotifier.summary(Snapshot.NONE)).isEqualTo("no proxy, so nothing is forwarded");
+        assertThat(SystemdNotifier.summary(SERVES)).isEqualTo("1 proxy, 2 targets");
     }
 
     /** systemd parses each line of a message as a separate variable. */
     @Test
     void the_summary_has_only_the_first_line_of_a_kernel_error() {
-        assertThat(NodeSummary.of(unattached("loading weir_tc failed: EACCES\n  R1 is no pointer")))
+        assertThat(SystemdNotifier.summary(unattached("loading weir_tc failed: EACCES\n  R1 is no pointer")))
                 .isEqualTo("1 proxy, 2 targets; the data path is not attached to eth0: loading weir_tc failed: EACCES");
     }
 }
