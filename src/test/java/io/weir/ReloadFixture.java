@@ -10,6 +10,7 @@ import io.weir.api.Operations;
 import io.weir.config.ConfigFile;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event;
+import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
@@ -18,7 +19,7 @@ import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
 import io.weir.model.ProxyTarget;
 import io.weir.node.operations.EngineOperations;
-import io.weir.node.operations.Probes;
+import io.weir.node.operations.IdleProbes;
 import io.weir.node.peers.ClusterReload;
 import io.weir.node.reload.ConfigSource;
 import io.weir.node.reload.ManagementServers;
@@ -54,7 +55,8 @@ abstract class ReloadFixture {
     Path directory;
 
     final MemoryDataplane dataplane = new MemoryDataplane();
-    private final Engine engine = new Engine(dataplane, index -> 0, TargetCounters.NONE, Outbox.NONE).start();
+    private final Engine engine =
+            new Engine(dataplane, (CountedFlows) index -> 0, TargetCounters.NONE, Outbox.NONE).start();
     final Operations operations = new EngineOperations(engine, new NoProbes(), () -> {});
     private final ReloadCounts counts = new ReloadCounts(0);
     final Metrics metrics = new Metrics(
@@ -83,7 +85,7 @@ abstract class ReloadFixture {
         return MetricsServer.start(settings, metrics);
     }
 
-    private record NoProbes() implements Probes {
+    private record NoProbes() implements IdleProbes {
         @Override
         public List<io.weir.model.IpAddress> resolve(String host) {
             return List.of();

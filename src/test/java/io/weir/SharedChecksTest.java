@@ -9,6 +9,7 @@ import io.weir.cluster.Membership;
 import io.weir.cluster.SharedFacts;
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
+import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.lab.Await;
@@ -84,7 +85,7 @@ class SharedChecksTest {
         Node(Membership membership, Desired desired) {
             facts = new SharedFacts(
                     membership.self(), desired.settings().control().cluster());
-            engine = new Engine(new MemoryDataplane(), _ -> 0, TargetCounters.NONE, facts).start();
+            engine = new Engine(new MemoryDataplane(), (CountedFlows) _ -> 0, TargetCounters.NONE, facts).start();
             engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
             probes = new TargetProbes(engine, SharedChecksTest::noName, Optional.empty(), DsrCheckRouter.NONE);
             operations = new EngineOperations(engine, probes, () -> {});

@@ -4,6 +4,7 @@ import io.weir.cluster.Membership;
 import io.weir.cluster.SharedFacts;
 import io.weir.cluster.facts.LocalChecks;
 import io.weir.engine.facts.Event;
+import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.flow.FlowRecord;
@@ -29,7 +30,7 @@ final class SharingNode implements AutoCloseable {
 
     SharingNode(Membership membership) {
         facts = new SharedFacts(membership.self(), Cluster.DEFAULT);
-        engine = new Engine(new MemoryDataplane(), _ -> 0, TargetCounters.NONE, facts).start();
+        engine = new Engine(new MemoryDataplane(), (CountedFlows) _ -> 0, TargetCounters.NONE, facts).start();
         engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
         engine.submit(new Event.Apply(MemoryDataplane.TWO_TARGETS)).join();
         flows = ReplicationThread.start(

@@ -20,7 +20,7 @@ import java.util.Optional;
 public interface CommandServices {
 
     /** Preloads what a node needs for its start. This runs in the background while the configuration is parsed. */
-    default void expectStart() {}
+    void expectStart();
 
     default Optional<String> environment(String name) {
         return Optional.ofNullable(System.getenv(name));
@@ -54,30 +54,22 @@ public interface CommandServices {
      * Like {@link #load}, but tolerates a missing, invalid or empty file of client addresses. The last good content of
      * that file is used instead.
      */
-    default Configuration loadForStart(Path file) {
-        return load(file);
-    }
+    Configuration loadForStart(Path file);
 
     /**
      * Like {@link #load}, but returns the configuration that the node would run, which may be a stored revision instead
      * of the file. This is slower, because it also checks that the configuration fits into the data path.
      */
-    default Configuration check(Path file) {
-        return load(file);
-    }
+    Configuration check(Path file);
 
     /** The errors that {@link #check} finds in a configuration text, by line number. Line 0 means the whole text. */
     Map<Integer, String> errors(String text);
 
     /** Whether a node with these settings would start from a stored configuration revision instead of its file. */
-    default boolean hasStoredRevision(Settings settings) {
-        return false;
-    }
+    boolean hasStoredRevision(Settings settings);
 
     /** Returns the configuration that the node runs: the stored revision if revisions are enabled, else the file's. */
-    default Desired served(Desired own, Path file) {
-        return own;
-    }
+    Desired served(Desired own, Path file);
 
     /**
      * Redeems an invitation token at a node. Returns the cluster's keyring and a configuration file, separated by a NUL
@@ -101,9 +93,7 @@ public interface CommandServices {
     List<String> missingOnHost(Desired desired);
 
     /** Returns those problems of {@link #missingOnHost} that affect only some clients, or matter only in a failover. */
-    default List<String> risksOnHost(Desired desired) {
-        return List.of();
-    }
+    List<String> risksOnHost(Desired desired);
 
     /** Creates a configuration with one proxy. The target has the form {@code 10.0.0.1:80} or {@code [::1]:80}. */
     Desired fromFlags(List<String> interfaces, int port, String target);

@@ -12,9 +12,7 @@ public interface RunningNode extends AutoCloseable {
     void awaitReady();
 
     /** Returns the active configuration, which can differ from the file; empty if it is not known. */
-    default Optional<Desired> configuration() {
-        return Optional.empty();
-    }
+    Optional<Desired> configuration();
 
     /** Returns one line for each interface, with the XDP or TC mode in which the data path is attached. */
     List<String> attachments();

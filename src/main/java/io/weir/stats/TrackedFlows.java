@@ -2,11 +2,8 @@ package io.weir.stats;
 
 import io.weir.model.Flow;
 import io.weir.model.TranslatedSource;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 
 /** Reads and ends the established flows in the data path's table. Thread-safe. */
@@ -28,22 +25,8 @@ public interface TrackedFlows {
      */
     void walk(Predicate<TrackedFlow> visitor);
 
-    /**
-     * Returns the flows that still exist for these sorted keys, in the same order. This default scans the whole table;
-     * implementations that can look up a key override it.
-     */
-    default List<TrackedFlow> find(List<Cursor> positions) {
-        Set<Cursor> wanted = Set.copyOf(positions);
-        List<TrackedFlow> found = new ArrayList<>();
-        walk(tracked -> {
-            if (wanted.contains(Cursor.of(tracked.flow()))) {
-                found.add(tracked);
-            }
-            return true;
-        });
-        found.sort(Comparator.comparing(tracked -> Cursor.of(tracked.flow())));
-        return found;
-    }
+    /** Returns the flows that still exist for these sorted keys, in the same order. */
+    List<TrackedFlow> find(List<Cursor> positions);
 
     /**
      * Removes flows from the table and returns when this is done. Both endpoints of a TCP connection are reset soon

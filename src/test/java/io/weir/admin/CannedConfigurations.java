@@ -104,4 +104,9 @@ public final class CannedConfigurations implements Configurations, Revisions {
         changed = change.apply(present.get());
         return RESULT;
     }
+
+    @Override
+    public Parts partsOf(Revision revision) {
+        return new Parts(revision.text(), "");
+    }
 }

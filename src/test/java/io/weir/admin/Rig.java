@@ -13,6 +13,7 @@ import io.weir.config.ConfigParts;
 import io.weir.engine.RefusedException;
 import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
+import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
@@ -36,8 +37,8 @@ import io.weir.model.SourceUse;
 import io.weir.model.Subscription;
 import io.weir.model.Target;
 import io.weir.node.operations.EngineOperations;
+import io.weir.node.operations.IdleProbes;
 import io.weir.node.operations.NodeStats;
-import io.weir.node.operations.Probes;
 import io.weir.node.operations.StoredClients;
 import io.weir.node.operations.TrackedConnections;
 import io.weir.policy.VipRole;
@@ -51,7 +52,7 @@ import io.weir.stats.IndexLookup;
 import io.weir.stats.Latencies.TargetLatencies;
 import io.weir.stats.Sourced;
 import io.weir.stats.TargetLoads;
-import io.weir.stats.TrackedFlows;
+import io.weir.stats.WalkedFlows;
 import io.weir.stats.diagnosis.Diagnosis;
 import io.weir.testing.CannedCluster;
 import io.weir.testing.FakeCounts;
@@ -118,7 +119,8 @@ public final class Rig implements AutoCloseable {
             new CannedConfigurations(() -> this.operations.status().desired().orElseThrow());
 
     public volatile Optional<String> firstChecks = Optional.empty();
-    public final Engine engine = new Engine(dataplane, index -> active.get(), TargetCounters.NONE, Outbox.NONE).start();
+    public final Engine engine =
+            new Engine(dataplane, (CountedFlows) index -> active.get(), TargetCounters.NONE, Outbox.NONE).start();
 
     /** Maps a target to the peers that check its health. Targets that this node checks itself are absent. */
     public final Map<ProxyTarget, Set<NodeId>> elsewhere = new ConcurrentHashMap<>();
@@ -317,7 +319,7 @@ public final class Rig implements AutoCloseable {
     }
 
     /** Fake health checks and DNS: every target of the proxy "web" is healthy, and one host name resolves. */
-    private record Canned(Feed<NameStatus> lookups, Map<ProxyTarget, Set<NodeId>> elsewhere) implements Probes {
+    private record Canned(Feed<NameStatus> lookups, Map<ProxyTarget, Set<NodeId>> elsewhere) implements IdleProbes {
         private static final NameStatus NAME = new NameStatus(
                 "app.example",
                 List.of(IpAddress.parse("10.0.0.1")),
@@ -372,7 +374,7 @@ public final class Rig implements AutoCloseable {
     }
 
     /** Fake connections from 198.51.100.1 upwards, alternating between two targets. */
-    public static final class Flows implements TrackedFlows {
+    public static final class Flows implements WalkedFlows {
         public final List<TrackedFlow> table = new CopyOnWriteArrayList<>();
 
         public void add(int clients) {

@@ -180,7 +180,8 @@ public final class FakeCommandServices implements CommandServices {
             return new StatusView(
                     elsewhere.isPresent() ? List.of() : List.of(new StatusView.InterfaceView("eth0", "tc")),
                     elsewhere,
-                    List.of(new StatusView.ListenerView("192.0.2.80:80", "tcp", new TreeMap<>(Map.of("10.0.0.1:80", 100.0)))),
+                    List.of(new StatusView.ListenerView(
+                            "192.0.2.80:80", "tcp", new TreeMap<>(Map.of("10.0.0.1:80", 100.0)))),
                     List.of(),
                     List.of(),
                     List.of(new StatusView.TargetView(
@@ -261,5 +262,33 @@ public final class FakeCommandServices implements CommandServices {
     public String join(String node, String token) {
         this.token = token;
         throw new CommandFailure(ExitCode.FAILED, "cannot reach " + node);
+    }
+
+    @Override
+    public void expectStart() {}
+
+    @Override
+    public Configuration loadForStart(Path file) {
+        return load(file);
+    }
+
+    @Override
+    public Configuration check(Path file) {
+        return load(file);
+    }
+
+    @Override
+    public boolean hasStoredRevision(Settings settings) {
+        return false;
+    }
+
+    @Override
+    public Desired served(Desired own, Path file) {
+        return own;
+    }
+
+    @Override
+    public List<String> risksOnHost(Desired desired) {
+        return List.of();
     }
 }

@@ -7,6 +7,7 @@ import io.weir.cluster.link.LinkRefusal;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.CircuitAction;
 import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.lab.Await;
@@ -50,7 +51,9 @@ class SharedFactsTest {
 
         Node(Membership membership) {
             facts = new SharedFacts(membership.self(), Cluster.DEFAULT);
-            engine = new Engine(new MemoryDataplane(), _ -> connections.get(), TargetCounters.NONE, facts).start();
+            engine = new Engine(
+                            new MemoryDataplane(), (CountedFlows) _ -> connections.get(), TargetCounters.NONE, facts)
+                    .start();
             facts.start(membership, engine, new LocalChecks() {
                 @Override
                 public void checkAnew(Set<ProxyTarget> targets) {

@@ -239,6 +239,16 @@ class RevisionSimulationTest {
             mayDie();
             return Optional.empty();
         }
+
+        @Override
+        public List<String> unreadable() {
+            return List.of();
+        }
+
+        @Override
+        public boolean repair() {
+            return false;
+        }
     }
 
     @Test

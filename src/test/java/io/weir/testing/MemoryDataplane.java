@@ -261,4 +261,12 @@ public final class MemoryDataplane implements Dataplane {
     public void close() {
         // The tables stay usable after closing, just as pinned BPF maps do.
     }
+
+    @Override
+    public void tidy() {}
+
+    @Override
+    public Optional<String> loadDelayedBinding() {
+        return Optional.empty();
+    }
 }

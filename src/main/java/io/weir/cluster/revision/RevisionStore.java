@@ -16,9 +16,7 @@ public interface RevisionStore {
     Map<Header, Long> list();
 
     /** The ids of revisions whose files could not be read. */
-    default List<String> unreadable() {
-        return List.of();
-    }
+    List<String> unreadable();
 
     Revision read(Header header) throws IOException;
 
@@ -45,9 +43,7 @@ public interface RevisionStore {
      *
      * @return whether the result of {@link #list} has changed
      */
-    default boolean repair() {
-        return false;
-    }
+    boolean repair();
 
     /**
      * Lists the revisions that the node may start with, in order of preference. The list contains no revision older

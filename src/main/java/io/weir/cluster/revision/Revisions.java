@@ -42,9 +42,7 @@ public interface Revisions {
     /** A revision's text, split into the configuration itself and the comment lines that embed its access lists. */
     record Parts(String text, String lists) {}
 
-    default Parts partsOf(Revision revision) {
-        return new Parts(revision.text(), "");
-    }
+    Parts partsOf(Revision revision);
 
     Result apply(Draft draft, boolean isDryRun);
 

@@ -9,7 +9,6 @@ import java.util.Set;
  * Counts the active flows of targets. The engine needs the counts during drains, and before it reuses the BPF map entry
  * of a removed target.
  */
-@FunctionalInterface
 public interface ActiveFlows {
 
     /**
@@ -21,23 +20,18 @@ public interface ActiveFlows {
     long flowsOn(int target);
 
     /**
-     * Returns the number of open and half-open flows from one proxy to a target. A drain waits for these flows. The
-     * default implementation counts the flows of all proxies.
+     * Returns the number of open and half-open flows from one proxy to a target. A drain waits for these flows.
      *
      * @param proxy the proxy's number in the data path
      */
-    default long flowsOn(int proxy, int target) {
-        return flowsOn(target);
-    }
+    long flowsOn(int proxy, int target);
 
     /**
      * Counts the open connections of all proxies whose numbers are not in the given set, by target index.
      *
      * @throws DataplaneException if the counters cannot be read
      */
-    default Map<Integer, Long> flowsOfOtherProxies(Set<Integer> proxies) {
-        return Map.of();
-    }
+    Map<Integer, Long> flowsOfOtherProxies(Set<Integer> proxies);
 
     /**
      * Scans the flow table for the age of each proxy's oldest live flow, including flows replicated from peers.
@@ -45,12 +39,8 @@ public interface ActiveFlows {
      * @return the ages by proxy number
      * @throws DataplaneException if the table cannot be read
      */
-    default Map<Integer, Duration> oldestFlows() {
-        return Map.of();
-    }
+    Map<Integer, Duration> oldestFlows();
 
     /** Returns the highest proxy id that may still have connections, or 0. The ids of removed proxies count too. */
-    default int highestProxy() {
-        return 0;
-    }
+    int highestProxy();
 }

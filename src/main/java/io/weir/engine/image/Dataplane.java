@@ -28,7 +28,7 @@ public interface Dataplane extends AutoCloseable {
      *
      * @throws DataplaneException if the kernel refuses
      */
-    default void tidy() {}
+    void tidy();
 
     /**
      * Loads the BPF programs for SNI routes, unless they are already loaded. If the kernel refuses the programs, SNI
@@ -37,17 +37,13 @@ public interface Dataplane extends AutoCloseable {
      * @return why the kernel refuses the programs, with advice; empty on success
      * @throws DataplaneException if loading fails for another reason
      */
-    default Optional<String> loadDelayedBinding() {
-        return Optional.empty();
-    }
+    Optional<String> loadDelayedBinding();
 
     /**
      * The mode in which the data path is attached to each interface, by name. If {@link Write.Attach} asked for {@code
      * AUTO}, this is the mode that was chosen.
      */
-    default Map<String, Attachment> attachments() {
-        return Map.of();
-    }
+    Map<String, Attachment> attachments();
 
     /**
      * @param mode the attached mode, never {@code AUTO}
@@ -60,7 +56,7 @@ public interface Dataplane extends AutoCloseable {
      *
      * @throws DataplaneException if the kernel refuses. The engine then retries
      */
-    default void networkChanged() {}
+    void networkChanged();
 
     /** Closes all file descriptors. The data path keeps forwarding. */
     @Override

@@ -17,16 +17,12 @@ public interface HostView {
     Map<String, Integer> interfaces();
 
     /** Returns the subnets of each Ethernet interface, by interface name. */
-    default Map<String, Set<Cidr>> networks() {
-        return Map.of();
-    }
+    Map<String, Set<Cidr>> networks();
 
     /** Returns the outgoing interface for each target. Targets without a route are omitted. */
     Map<Endpoint, String> paths(Set<Endpoint> targets);
 
-    default Set<IpAddress> addresses() {
-        return Set.of();
-    }
+    Set<IpAddress> addresses();
 
     /** Reads from the kernel, in the network namespace of the calling thread. */
     static HostView ofKernel() {

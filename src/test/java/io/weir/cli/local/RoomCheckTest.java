@@ -9,6 +9,7 @@ import io.weir.cli.doctor.Doctor;
 import io.weir.cli.setup.SetupHost;
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
+import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
@@ -75,7 +76,8 @@ class RoomCheckTest {
                 .getFirst();
 
         assertThat(message).startsWith("proxy 'web', route for n").contains(why);
-        try (Engine engine = new Engine(new MemoryDataplane(), _ -> 0, TargetCounters.NONE, Outbox.NONE).start()) {
+        try (Engine engine =
+                new Engine(new MemoryDataplane(), (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE).start()) {
             engine.tell(new Event.LinksChanged(Map.of("elsewhere0", new Event.Link(2))));
             assertThatThrownBy(engine.submit(new Event.Apply(ConfigFile.load(file)))::join)
                     .hasRootCauseMessage(message);

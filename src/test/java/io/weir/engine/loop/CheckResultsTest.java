@@ -10,6 +10,7 @@ import io.weir.engine.Tally;
 import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.Dataplane;
 import io.weir.engine.image.TargetCounters;
 import io.weir.model.CircuitBreaker;
@@ -285,7 +286,7 @@ class CheckResultsTest {
                     }
                     return method.invoke(rig.dataplane, arguments);
                 });
-        engine[0] = new Engine(interrupted, _ -> 0, TargetCounters.NONE, () -> rig.now, Outbox.NONE);
+        engine[0] = new Engine(interrupted, (CountedFlows) _ -> 0, TargetCounters.NONE, () -> rig.now, Outbox.NONE);
         rig.engine = engine[0];
         rig.links("eth0=2");
 

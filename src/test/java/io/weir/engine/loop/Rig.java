@@ -5,7 +5,7 @@ import io.weir.engine.Tally;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.Command;
 import io.weir.engine.facts.Event.Fact;
-import io.weir.engine.image.ActiveFlows;
+import io.weir.engine.image.CountedFlows;
 import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;
@@ -61,7 +61,7 @@ final class Rig {
     }
 
     /** Reports the flow counts that the test has put into {@code flowsByProxy}, falling back to {@code flows}. */
-    private final class Flows implements ActiveFlows {
+    private final class Flows implements CountedFlows {
 
         @Override
         public long flowsOn(int target) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
+import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
@@ -57,7 +58,8 @@ class SourceNamesTest {
 
     /** Starts and stops a node with these DNS records. Returns the prefixes of its route. */
     private static List<Cidr> run(Path cache, Map<String, List<String>> records) {
-        try (Engine engine = new Engine(new MemoryDataplane(), _ -> 0, TargetCounters.NONE, Outbox.NONE).start();
+        try (Engine engine = new Engine(new MemoryDataplane(), (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE)
+                        .start();
                 TargetProbes probes = new TargetProbes(
                         engine,
                         host -> answer(records.getOrDefault(host, List.of())),

@@ -11,6 +11,7 @@ import io.weir.engine.Notice.HealthNotice;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.engine.facts.Event;
+import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
@@ -58,7 +59,8 @@ class TargetProbesTest {
     private static final String LIVE = "127.0.0.1";
     private static final String DEAD = "127.0.0.2";
 
-    private final Engine engine = new Engine(new MemoryDataplane(), index -> 0, TargetCounters.NONE, Outbox.NONE).start();
+    private final Engine engine =
+            new Engine(new MemoryDataplane(), (CountedFlows) index -> 0, TargetCounters.NONE, Outbox.NONE).start();
     private final Map<String, List<String>> records = new ConcurrentHashMap<>();
     private ServerSocket server;
     private TargetProbes probes;

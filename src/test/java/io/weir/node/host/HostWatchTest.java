@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.engine.DataplaneException;
+import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
 import io.weir.linux.NetworkNamespace;
+import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
 import io.weir.testing.LabTest;
 import io.weir.testing.MemoryDataplane;
 import io.weir.testing.Namespaces;
@@ -40,7 +43,8 @@ class HostWatchTest {
     private final AtomicInteger refusals = new AtomicInteger();
     private final MemoryDataplane dataplane = new MemoryDataplane();
     private final FakeHostView view = new FakeHostView();
-    private final Engine engine = new Engine(dataplane, target -> 0, TargetCounters.NONE, Outbox.NONE).start();
+    private final Engine engine =
+            new Engine(dataplane, (CountedFlows) target -> 0, TargetCounters.NONE, Outbox.NONE).start();
 
     @BeforeEach
     void prepare() {
@@ -154,6 +158,16 @@ class HostWatchTest {
         public Map<Endpoint, String> paths(Set<Endpoint> targets) {
             asked.add(targets);
             return Map.of(TARGET, "front");
+        }
+
+        @Override
+        public Map<String, Set<Cidr>> networks() {
+            return Map.of();
+        }
+
+        @Override
+        public Set<IpAddress> addresses() {
+            return Set.of();
         }
     }
 }

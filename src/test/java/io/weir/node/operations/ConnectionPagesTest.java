@@ -13,6 +13,7 @@ import io.weir.stats.Events;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.TrackedFlows;
 import io.weir.stats.TrackedFlows.TrackedFlow;
+import io.weir.stats.WalkedFlows;
 import io.weir.testing.Seed;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,7 +33,7 @@ class ConnectionPagesTest {
     private final List<Runnable> whenIdle = new ArrayList<>();
     private int walks;
 
-    private final TrackedFlows flows = new TrackedFlows() {
+    private final TrackedFlows flows = new WalkedFlows() {
         @Override
         public void walk(Predicate<TrackedFlow> visitor) {
             walks++;

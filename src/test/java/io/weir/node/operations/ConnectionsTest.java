@@ -10,6 +10,7 @@ import io.weir.api.Stats.ConnectionStats;
 import io.weir.api.Stats.TargetTraffic;
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
+import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
@@ -32,6 +33,7 @@ import io.weir.stats.FlowStatistics;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.RawEvent;
 import io.weir.stats.TrackedFlows;
+import io.weir.stats.WalkedFlows;
 import io.weir.testing.FakeCounts;
 import io.weir.testing.FakeFailures;
 import io.weir.testing.MemoryDataplane;
@@ -70,7 +72,7 @@ class ConnectionsTest {
 
     private final List<TrackedFlows.TrackedFlow> table = new ArrayList<>();
 
-    private final TrackedFlows flows = new TrackedFlows() {
+    private final TrackedFlows flows = new WalkedFlows() {
         @Override
         public void walk(Predicate<TrackedFlow> visitor) {
             List.copyOf(table).stream().allMatch(visitor);
@@ -110,8 +112,9 @@ class ConnectionsTest {
     }
 
     private final FakeCounts counted = new FakeCounts();
-    private final Engine engine = new Engine(new MemoryDataplane(), index -> 0, TargetCounters.NONE, Outbox.NONE).start();
-    private final Operations operations = new EngineOperations(engine, name -> List.of(), () -> {});
+    private final Engine engine =
+            new Engine(new MemoryDataplane(), (CountedFlows) index -> 0, TargetCounters.NONE, Outbox.NONE).start();
+    private final Operations operations = new EngineOperations(engine, (IdleProbes) name -> List.of(), () -> {});
     private final Connections connections = new TrackedConnections(flows, NAMES);
     private final Stats stats = new NodeStats(operations, statistics, connections, counted);
 

@@ -12,6 +12,7 @@ import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event;
+import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.image.Write;
 import io.weir.engine.loop.Engine;
@@ -51,10 +52,10 @@ class OperationsTest {
 
     private final AtomicBoolean resolverAnswers = new AtomicBoolean(true);
     private final MemoryDataplane memory = MemoryDataplane.attachedTo("eth0");
-    private final Engine engine = new Engine(memory, index -> 0, TargetCounters.NONE, Outbox.NONE);
+    private final Engine engine = new Engine(memory, (CountedFlows) index -> 0, TargetCounters.NONE, Outbox.NONE);
     private final Operations loadBalancer = new EngineOperations(
             engine,
-            name -> resolverAnswers.get() && name.equals("office.example")
+            (IdleProbes) name -> resolverAnswers.get() && name.equals("office.example")
                     ? List.of(IpAddress.parse("192.0.2.7"))
                     : List.of(),
             () -> {});

@@ -16,6 +16,7 @@ import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.engine.facts.Event;
+import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
@@ -44,8 +45,9 @@ class TargetOperationsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final AtomicLong connections = new AtomicLong(3);
-    private final Engine engine = new Engine(new MemoryDataplane(), index -> connections.get(), TargetCounters.NONE, Outbox.NONE);
-    private final Operations loadBalancer = new EngineOperations(engine, name -> List.of(), () -> {});
+    private final Engine engine = new Engine(
+            new MemoryDataplane(), (CountedFlows) index -> connections.get(), TargetCounters.NONE, Outbox.NONE);
+    private final Operations loadBalancer = new EngineOperations(engine, (IdleProbes) name -> List.of(), () -> {});
 
     @BeforeEach
     void start() {

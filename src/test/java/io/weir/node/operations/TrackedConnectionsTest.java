@@ -13,6 +13,7 @@ import io.weir.stats.Cursor;
 import io.weir.stats.Events;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.TrackedFlows;
+import io.weir.stats.WalkedFlows;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -33,7 +34,7 @@ class TrackedConnectionsTest {
     private final List<TrackedFlows.TrackedFlow> table = new ArrayList<>();
     private final List<Flow> ended = new ArrayList<>();
 
-    private final TrackedFlows flows = new TrackedFlows() {
+    private final TrackedFlows flows = new WalkedFlows() {
         @Override
         public void walk(Predicate<TrackedFlow> visitor) {
             for (TrackedFlow flow : List.copyOf(table)) {

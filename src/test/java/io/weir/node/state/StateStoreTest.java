@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
@@ -86,7 +87,7 @@ class StateStoreTest {
     /** Simulates one Weir process. Creating the next process without closing this one simulates a crash. */
     private final class Node {
 
-        final Engine engine = new Engine(dataplane, _ -> 0, TargetCounters.NONE, () -> now, Outbox.NONE);
+        final Engine engine = new Engine(dataplane, (CountedFlows) _ -> 0, TargetCounters.NONE, () -> now, Outbox.NONE);
         final StateStore store;
 
         Node(StateFile.Origin origin, Desired desired) {

@@ -1,0 +1,30 @@
+package io.weir.engine.image;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+
+/** A fake that has only a flow count for each target, and reports that count for every proxy. */
+@FunctionalInterface
+public interface CountedFlows extends ActiveFlows {
+
+    @Override
+    default long flowsOn(int proxy, int target) {
+        return flowsOn(target);
+    }
+
+    @Override
+    default Map<Integer, Long> flowsOfOtherProxies(Set<Integer> proxies) {
+        return Map.of();
+    }
+
+    @Override
+    default Map<Integer, Duration> oldestFlows() {
+        return Map.of();
+    }
+
+    @Override
+    default int highestProxy() {
+        return 0;
+    }
+}

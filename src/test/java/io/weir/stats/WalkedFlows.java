@@ -1,0 +1,24 @@
+package io.weir.stats;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+
+/** A fake flow table that finds flows by walking all of them. */
+public interface WalkedFlows extends TrackedFlows {
+
+    @Override
+    default List<TrackedFlow> find(List<Cursor> positions) {
+        Set<Cursor> wanted = Set.copyOf(positions);
+        List<TrackedFlow> found = new ArrayList<>();
+        walk(tracked -> {
+            if (wanted.contains(Cursor.of(tracked.flow()))) {
+                found.add(tracked);
+            }
+            return true;
+        });
+        found.sort(Comparator.comparing(tracked -> Cursor.of(tracked.flow())));
+        return found;
+    }
+}
