@@ -11,13 +11,11 @@ import java.util.stream.Collectors;
  * The computed weights and tables of one target group. The next update reuses this object if the group, its listener
  * and the state of its targets are unchanged. Instances are compared by identity.
  *
- * @param plan the targets' weights, with the reason for each
  * @param targets the indices of the targets in the BPF map, possibly with duplicates
  * @param persistent whether the target is chosen by the client's address alone
  * @param kind the group's Maglev tables; empty while no listener uses the group
  */
-record GroupPart(
-        Group group, boolean persistent, GroupPlan plan, int[] targets, GroupKind kind, List<TargetStatus> status) {
+record GroupPart(Group group, boolean persistent, int[] targets, GroupKind kind, List<TargetStatus> status) {
 
     /** Returns the {@code :max-connections} limit of each of the group's targets, by target index. */
     Map<Integer, Integer> limits() {

@@ -281,8 +281,8 @@ final class ProxyParts {
             try {
                 int[] indices = claim(plan);
                 GroupKind kind = served ? new GroupKind(tables.of(plan.v4()), tables.of(plan.v6())) : NO_TABLES;
-                GroupPart part = new GroupPart(
-                        group, persistent, plan, indices, kind, SnapshotBuilder.targets(plan, this::index));
+                GroupPart part =
+                        new GroupPart(group, persistent, indices, kind, SnapshotBuilder.targets(plan, this::index));
                 groups.added().add(part);
                 return part;
             } catch (RefusedException noRoom) {
