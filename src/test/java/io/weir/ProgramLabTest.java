@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.node.host.PinLock;
 import io.weir.node.reload.ReloadRecord;
+import io.weir.testing.DirectCommands;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +41,7 @@ class ProgramLabTest {
     @AfterEach
     void remove() throws Exception {
         if (Files.exists(PINS)) {
-            assertThat(weir("detach", "--pin-path", PINS.toString()).exitCode()).isZero();
+            DirectCommands.run(Path.of("/run/netns", NAMESPACE), PINS, node -> node.detach(false));
         }
         execute("ip netns del " + NAMESPACE);
     }
@@ -77,17 +78,8 @@ class ProgramLabTest {
     }
 
     @Test
-    void a_second_node_on_the_same_pin_path_is_refused() throws Exception {
-        try (Program first = weir("run", "-c", config("front", "")).awaitOutput(" ready: ");
-                Program second = weir("run", "-c", config("front", ""))) {
-            assertThat(second.exitCode()).isEqualTo(1);
-            assertThat(second.output()).contains("another weir runs on " + PINS + " (process ", "stop it first");
-            assertThat(first.output()).doesNotContain("ERROR");
-        }
-    }
-
-    @Test
-    void a_second_node_on_the_same_interfaces_fails_with_an_error_that_names_the_first_node() throws Exception {
+    void a_second_node_on_the_same_pin_path_or_interfaces_fails_with_an_error_that_names_the_first_node()
+            throws Exception {
         execute("ip -n " + NAMESPACE + " link add back type veth peer name behind");
         execute("ip -n " + NAMESPACE + " link set back up");
         execute("ip -n " + NAMESPACE + " link set behind up");
@@ -106,6 +98,12 @@ class ProgramLabTest {
                     .startsWith("weir: interface front is held by the data path under " + PINS + ": ");
             assertThat(other).doesNotExist();
             assertThat(first.output()).doesNotContain("WARN");
+
+            try (Program samePins = weir("run", "-c", file)) {
+                assertThat(samePins.exitCode()).isEqualTo(1);
+                assertThat(samePins.output()).contains("another weir runs on " + PINS + " (process ", "stop it first");
+            }
+            assertThat(first.output()).doesNotContain("ERROR");
         }
     }
 

@@ -4,6 +4,7 @@ package io.weir.failover;
 import io.weir.failover.Rack.Place;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.BuiltProgram;
+import io.weir.testing.DirectCommands;
 import io.weir.testing.Leftovers;
 import io.weir.testing.Run;
 import java.io.IOException;
@@ -187,7 +188,7 @@ public final class RoutedCluster implements AutoCloseable {
         Instant cut = rack.cut(place);
         kill(place);
         stopBird(place);
-        weir(place, "detach", "--force");
+        DirectCommands.run(rack.path(place.role()), pins(place), node -> node.detach(true));
         return cut;
     }
 
@@ -239,7 +240,7 @@ public final class RoutedCluster implements AutoCloseable {
     }
 
     private void await(String what, BooleanSupplier condition) {
-        if (!Until.within(PATIENCE, condition)) {
+        if (!Until.withBackoff(PATIENCE, condition)) {
             throw new IllegalStateException("timed out waiting until " + what + "; the router has "
                     + rack.in(Rack.ROUTER, "ip route; ip -6 route")
                     + daemons.values().stream()

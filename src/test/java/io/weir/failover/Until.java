@@ -9,6 +9,7 @@ import java.util.function.BooleanSupplier;
 final class Until {
 
     private static final long BETWEEN_LOOKS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private Until() {}
 
@@ -20,6 +21,19 @@ final class Until {
                 return false;
             }
             LockSupport.parkNanos(BETWEEN_LOOKS);
+        }
+        return true;
+    }
+
+    /** Like {@link #within}, but polls less often as time passes. Use it for conditions that start processes. */
+    static boolean withBackoff(Duration timeout, BooleanSupplier condition) {
+        long began = System.nanoTime();
+        while (!condition.getAsBoolean()) {
+            long waited = System.nanoTime() - began;
+            if (waited > timeout.toNanos()) {
+                return false;
+            }
+            LockSupport.parkNanos(Math.clamp(waited / 4, BETWEEN_LOOKS, LONGEST_PAUSE_NANOS));
         }
         return true;
     }

@@ -1,9 +1,12 @@
 package io.weir.lab;
 
 import io.weir.lab.Site.Frames;
+import io.weir.model.Endpoint;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -22,7 +25,14 @@ final class ControlSite implements AutoCloseable {
     private final Site site;
     private final Weir weir;
 
-    private ControlSite(Site site, Weir weir) {
+    /** How far the ports of the listener and the servers are above those of the site. */
+    private final int portOffset;
+
+    private final List<Backend> servers = new ArrayList<>();
+    private int services;
+
+    private ControlSite(Site site, Weir weir, int portOffset) {
+        this.portOffset = portOffset;
         this.site = site;
         this.weir = weir;
     }
@@ -50,14 +60,42 @@ final class ControlSite implements AutoCloseable {
     /** Prepares the site without starting the node. */
     static ControlSite with(int servers) {
         Site site = Site.twoArm(servers, Frames.OFFLOADED);
-        return new ControlSite(site, new Weir(site.balancer(), "weir"));
+        return new ControlSite(site, new Weir(site.balancer(), "weir"), 0);
+    }
+
+    /**
+     * Reloads the running node with a new proxy {@code web}, so that tests can share the node. The listener and the
+     * servers get unused ports, so no flow, counter, drain or health state of an earlier test applies to them. Closing
+     * the result closes the whole site.
+     */
+    ControlSite withNewService(int servers, String proxy, String settings) {
+        ControlSite next = new ControlSite(site, weir, 100 * ++services);
+        IntStream.rangeClosed(1, servers).forEach(number -> next.servers.add(next.startServer(number)));
+        int[] weights = IntStream.generate(() -> 100 / servers).limit(servers).toArray();
+        weir.write(next.config(next.targets(weights), proxy, settings));
+        console().post("reload", "");
+        return next;
+    }
+
+    /** Returns a server that {@link #withNewService} has started. Servers are numbered from 1. */
+    Backend server(int number) {
+        return servers.get(number - 1);
+    }
+
+    Backend startServer(int number) {
+        return Backend.start(
+                site.serverHost(number), Site.name(number), target(number).port());
+    }
+
+    Endpoint target(int number) {
+        return new Endpoint(site.serverV4(number).address(), Optional.empty(), Site.SERVER_PORT + portOffset);
     }
 
     /** The servers with their weights, as EDN. */
     String targets(int... weights) {
         return IntStream.rangeClosed(1, weights.length)
-                .mapToObj(number -> "{:ip \"" + site.serverV4(number).address() + "\" :port " + Site.SERVER_PORT
-                        + " :weight " + weights[number - 1] + "}")
+                .mapToObj(number -> "{:ip \"" + site.serverV4(number).address() + "\" :port "
+                        + target(number).port() + " :weight " + weights[number - 1] + "}")
                 .collect(Collectors.joining(" "));
     }
 
@@ -66,7 +104,7 @@ final class ControlSite implements AutoCloseable {
                 {:proxies [{:name "web" :listen {:interfaces ["front"] :address "%s" :port %d}
                             :default-target [%s] %s}]
                  :settings {:pin-path "%s" :admin-api {:enabled true} :closing-timeout-sec 1 %s}}
-                """.formatted(Site.VIP_V4, Site.PORT, targets, proxy, weir.pins(), settings);
+                """.formatted(Site.VIP_V4, Site.PORT + portOffset, targets, proxy, weir.pins(), settings);
     }
 
     Site site() {
@@ -82,13 +120,17 @@ final class ControlSite implements AutoCloseable {
     }
 
     Conversation open() throws IOException {
-        return Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT);
+        return Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT + portOffset);
     }
 
     /** Opens a connection and returns the name of the server that answered. */
     String ask() {
         try (Conversation conversation = Conversation.tcp(
-                site.client(), new InetSocketAddress(0).getAddress(), Site.VIP_V4, Site.PORT, TIMEOUT_MS)) {
+                site.client(),
+                new InetSocketAddress(0).getAddress(),
+                Site.VIP_V4,
+                Site.PORT + portOffset,
+                TIMEOUT_MS)) {
             return conversation.ask();
         } catch (IOException unanswered) {
             return NOBODY;

@@ -64,6 +64,9 @@ class DirectReturnTest {
             new Tunnel("gue", false, 7013),
             new Tunnel("gue", true, 7014));
 
+    /** The output of {@code weir backend} by proxy. It does not depend on how the data path is attached. */
+    private static final Map<String, String> SCRIPTS = new HashMap<>();
+
     private static Office office;
 
     @Parameter
@@ -74,18 +77,8 @@ class DirectReturnTest {
         office = new Office(mode);
         office.weir.write(office.configuration(proxies(), ""));
         for (String proxy : List.of("p8080-4", "p8080-6")) {
-            String script = String.join(
-                    "\n",
-                    office.weir
-                            .start(
-                                    List.of(),
-                                    "backend",
-                                    proxy,
-                                    "-c",
-                                    office.lab.file("weir.edn").toString())
-                            .finish());
-            List.of(office.near, office.far)
-                    .forEach(server -> server.run(script.substring(0, script.indexOf("# The same at each boot"))));
+            String script = SCRIPTS.computeIfAbsent(proxy, DirectReturnTest::backendScript);
+            List.of(office.near, office.far).forEach(server -> server.run(script));
         }
         office.far.run(TunnelEnd.command("eth0", office.lab.file("unwrap.o")));
         // bind to the VIP, because a UDP reply uses the socket's address as its source
@@ -100,6 +93,14 @@ class DirectReturnTest {
         office.run(
                 proxies(),
                 ":health-check-enabled true :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 1000} :admin-api {:enabled true} ");
+    }
+
+    /** Returns the commands that prepare a server, without the systemd unit. */
+    private static String backendScript(String proxy) {
+        String file = office.lab.file("weir.edn").toString();
+        String script = String.join(
+                "\n", office.weir.start(List.of(), "backend", proxy, "-c", file).finish());
+        return script.substring(0, script.indexOf("# The same at each boot"));
     }
 
     private static String proxies() {

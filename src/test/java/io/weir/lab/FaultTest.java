@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -86,7 +87,8 @@ class FaultTest {
 
             open.forEach(Conversation::close);
 
-            Await.until("those that have ended are gone", () -> connections(weir) == 1);
+            Await.until("those that have ended are gone", () -> pinnedConnections(weir) == 1);
+            assertThat(connections(weir)).isEqualTo(1);
             assertThat(kept.ask()).isEqualTo("web1");
             kept.close();
         }
@@ -97,6 +99,15 @@ class FaultTest {
         return (int) weir.ask("connections", "--json").stream()
                 .filter(line -> line.contains("\"client\""))
                 .count();
+    }
+
+    /** Counts the same connections without starting a process. */
+    private static int pinnedConnections(Weir weir) {
+        AtomicInteger count = new AtomicInteger();
+        return weir.directly(node -> {
+            node.connections((_, _) -> count.incrementAndGet() > 0);
+            return count.get();
+        });
     }
 
     private static boolean answers(Site site, String vip) {
@@ -126,7 +137,7 @@ class FaultTest {
                 answered += conversation.ask().equals("web1") ? 1 : 0;
             }
 
-            long counted = weir.verdict("table_full");
+            long counted = weir.pinnedVerdict("table_full");
             assertThat(counted).isPositive();
             for (Conversation conversation : inside) {
                 assertThat(conversation.ask()).isEqualTo("web1");

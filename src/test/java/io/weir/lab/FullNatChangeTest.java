@@ -4,6 +4,7 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.cli.PinnedNode;
 import io.weir.lab.Conversation.Seen;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
@@ -38,6 +39,12 @@ class FullNatChangeTest {
         }
     }
 
+    /** Reloads the node. Throws if the node refuses the configuration. */
+    private static void reload(Office office, String proxies) {
+        office.weir.write(office.configuration(proxies, ""));
+        office.weir.directly(PinnedNode::reload);
+    }
+
     private static void assertUnchanged(Map<Conversation, Seen> all) throws IOException {
         for (Conversation one : all.keySet()) {
             assertThat(one.seen()).isEqualTo(all.get(one));
@@ -56,17 +63,11 @@ class FullNatChangeTest {
             open(office.client, all, Office.CLIENT);
 
             String listed = ":mode :full-nat :source-addresses [\"192.0.2.81\" \"2001:db8::81\"]";
-            assertThat(office.weir
-                            .reload(office.configuration(proxies(listed), ""))
-                            .status())
-                    .isZero();
+            reload(office, proxies(listed));
             open(office.client, all, Office.SPARE);
             assertUnchanged(all);
 
-            assertThat(office.weir
-                            .reload(office.configuration(proxies(":hairpin true"), ""))
-                            .status())
-                    .isZero();
+            reload(office, proxies(":hairpin true"));
             open(office.client, all, Office.CLIENT);
             open(office.neighbour, all, Office.VIP);
             open(office.near, all, Office.VIP);
@@ -177,7 +178,7 @@ class FullNatChangeTest {
             try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, Site.PORT)) {
                 open.seen();
                 node.stop();
-                office.weir.detach();
+                office.weir.directly(pinned -> pinned.detach(false));
                 office.run(proxies(":mode :full-nat"), "");
 
                 assertThatThrownBy(open::seen).hasMessage("Connection reset");

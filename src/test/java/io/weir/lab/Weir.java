@@ -2,14 +2,18 @@ package io.weir.lab;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.weir.cli.PinnedNode;
+import io.weir.cli.StatusView;
 import io.weir.config.ConfigText;
 import io.weir.model.Desired;
 import io.weir.testing.BuiltProgram;
+import io.weir.testing.DirectCommands;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * Runs the built program on a host as an operator would: through its command line, with a configuration file and a pin
@@ -102,6 +106,19 @@ final class Weir {
                     : 0;
         }
         return packets;
+    }
+
+    /** Runs the code of a command in this process. See {@link DirectCommands}. */
+    <T> T directly(Function<PinnedNode, T> command) {
+        return DirectCommands.run(Path.of("/run/netns", host.namespace()), pins, command);
+    }
+
+    /** Like {@link #verdict}, but reads the pinned maps without starting a process. */
+    long pinnedVerdict(String reason) {
+        return directly(PinnedNode::status).verdicts().stream()
+                .filter(verdict -> verdict.reason().equals(reason))
+                .mapToLong(StatusView.VerdictView::packets)
+                .sum();
     }
 
     List<String> detach() {
