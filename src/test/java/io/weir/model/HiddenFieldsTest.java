@@ -8,10 +8,16 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.importer.Location;
 import io.weir.config.ConfigFile;
 import io.weir.probe.Probe;
 import io.weir.stats.Connections;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +49,7 @@ class HiddenFieldsTest {
 
     private static final JavaClasses WEIR = new ClassFileImporter()
             .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+            .withImportOption(HiddenFieldsTest::mentionsHiddenFields)
             .importPaths(Proxy.class
                     .getProtectionDomain()
                     .getCodeSource()
@@ -56,6 +63,20 @@ class HiddenFieldsTest {
              :settings {:source-addresses ["10.0.0.9"] :bgp {:enabled true} :commands {"x" ["/bin/true"]} :revisions true
                         :cluster {:bind-address :auto :keyring-file "/k"}}}
             """, "hidden.edn");
+
+    /**
+     * Whether a class file names {@link AnnotatedList} or a record with hidden fields. A class file names every class
+     * that it uses, so the other files cannot break the rules, and importing them is slow.
+     */
+    private static boolean mentionsHiddenFields(Location classFile) {
+        try {
+            String content = Files.readString(Path.of(classFile.asURI()), StandardCharsets.ISO_8859_1);
+            return Stream.concat(CREATORS.keySet().stream(), Stream.of(AnnotatedList.class))
+                    .anyMatch(type -> content.contains(type.getName().replace('.', '/')));
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
 
     private static List<String> forbiddenConstructions(JavaClasses classes) {
         return classes.stream()

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.cluster.link.Keyring;
+import io.weir.model.Desired;
 import io.weir.testing.Run;
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -14,6 +15,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -32,7 +36,9 @@ class TypedFilesTest {
     @TempDir
     private static Path directory;
 
-    private final LocalServices program = new LocalServices();
+    private static final LocalServices PROGRAM = new LocalServices();
+
+    private static final Map<Desired, Desired> EQUAL_CONFIGURATIONS = new HashMap<>();
 
     /** Creates RSA, EC and Ed25519 keys with certificates, and files that combine them. */
     @BeforeAll
@@ -93,7 +99,7 @@ class TypedFilesTest {
         Path config =
                 config(":admin-api {:enabled true :tls {:cert \"DIR/" + certificate + "\" :key \"DIR/" + key + "\"}}");
 
-        assertThatCode(() -> program.load(config).requireUsableFiles()).doesNotThrowAnyException();
+        assertThatCode(() -> PROGRAM.load(config).requireUsableFiles()).doesNotThrowAnyException();
     }
 
     @ParameterizedTest
@@ -114,7 +120,7 @@ class TypedFilesTest {
         Path config = config(
                 ":admin-api {:enabled true\n :tls {:cert \"DIR/" + certificate + "\" :key \"DIR/" + key + "\"}}");
 
-        assertThatThrownBy(() -> program.load(config).requireUsableFiles())
+        assertThatThrownBy(() -> PROGRAM.load(config).requireUsableFiles())
                 .isInstanceOfSatisfying(
                         CommandFailure.class,
                         refused -> assertThat(refused.exitCode()).isEqualTo(ExitCode.USAGE))
@@ -139,11 +145,19 @@ class TypedFilesTest {
                 + " :cluster {:enabled true :bind-address \"127.0.0.1\" :keyring-file \"DIR/ring\"}");
         save("weir.edn", Files.readString(config), charset, mark);
 
-        assertThatCode(() -> program.load(config).requireUsableFiles()).doesNotThrowAnyException();
-        assertThat(program.missingOnHost(program.load(config).desired()))
-                .noneMatch(line -> line.contains(directory.toString()));
+        assertThatCode(() -> PROGRAM.load(config).requireUsableFiles()).doesNotThrowAnyException();
+        assertThat(missingOnHost(config)).noneMatch(line -> line.contains(directory.toString()));
         assertThat(Keyring.read(file("ring")).names())
                 .isEqualTo(Keyring.parse("", RING_KEY).names());
+    }
+
+    /**
+     * Checks the files that a configuration names. The program also test-loads the BPF programs, once for each {@link
+     * Desired} object, so equal configurations share one object.
+     */
+    private static List<String> missingOnHost(Path config) {
+        return PROGRAM.missingOnHost(
+                EQUAL_CONFIGURATIONS.computeIfAbsent(PROGRAM.load(config).desired(), first -> first));
     }
 
     private static void save(String name, String text, String charset, String mark) throws IOException {
@@ -156,11 +170,11 @@ class TypedFilesTest {
         save("bad.key", "s3cret and more", StandardCharsets.UTF_8.name(), "");
         save("bad-ring", "s3cret", StandardCharsets.UTF_8.name(), "");
 
-        assertThatThrownBy(() -> program.load(config(":admin-api {:enabled true :api-key-file \"DIR/bad.key\"}"))
+        assertThatThrownBy(() -> PROGRAM.load(config(":admin-api {:enabled true :api-key-file \"DIR/bad.key\"}"))
                         .requireUsableFiles())
                 .hasMessageContaining("bad.key holds no key")
                 .hasMessageNotContaining("s3cret");
-        assertThatThrownBy(() -> program.load(config(
+        assertThatThrownBy(() -> PROGRAM.load(config(
                                 ":cluster {:enabled true :bind-address \"127.0.0.1\" :keyring-file \"DIR/bad-ring\"}"))
                         .requireUsableFiles())
                 .hasMessageContaining("bad-ring, line 1: no key")
@@ -171,7 +185,7 @@ class TypedFilesTest {
     void a_key_given_in_place_of_a_file_name_is_not_printed() throws IOException {
         Path config = config(":admin-api {:enabled true :api-key-file \"s3cret-key-0123\"}");
 
-        assertThat(String.join("\n", program.missingOnHost(program.load(config).desired())))
+        assertThat(String.join("\n", missingOnHost(config)))
                 .contains("does not exist")
                 .doesNotContain("s3cret");
     }
