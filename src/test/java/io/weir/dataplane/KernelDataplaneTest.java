@@ -104,24 +104,8 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void stale_connection_counters_are_deleted_before_a_target_index_is_reused() throws Exception {
-        inside(() -> {
-            try (KernelDataplane dataplane = open(settings)) {
-                write(dataplane);
-                count(4, 1);
-                count(4, 2);
-                count(5, 1);
-                dataplane.apply(new Write.RemoveTarget(2, V6));
-                dataplane.apply(new Write.PutTarget(2, Endpoint.of("10.0.2.9", 8080)));
-                assertThat(dataplane.counters().connections())
-                        .containsOnly(Map.entry(new DataPathCounts.Place(4, 1), new DataPathCounts.Connections(1, 0)));
-                return null;
-            }
-        });
-    }
-
-    @Test
-    void stale_connection_counters_are_deleted_after_256_target_removals() throws Exception {
+    void stale_connection_counters_are_deleted_after_256_target_removals_and_before_an_index_is_reused()
+            throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -129,7 +113,18 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
                 for (int gone = 0; gone < 256; gone++) {
                     dataplane.apply(new Write.RemoveTarget(7, Endpoint.of("10.0.2.9", 8080)));
                 }
-                assertThat(dataplane.counters().connections()).isEmpty();
+                assertThat(dataplane.counters().connections())
+                        .as("after 256 removals")
+                        .isEmpty();
+
+                count(4, 1);
+                count(4, 2);
+                count(5, 1);
+                dataplane.apply(new Write.RemoveTarget(2, V6));
+                dataplane.apply(new Write.PutTarget(2, Endpoint.of("10.0.2.9", 8080)));
+                assertThat(dataplane.counters().connections())
+                        .as("after index 2 is reused")
+                        .containsOnly(Map.entry(new DataPathCounts.Place(4, 1), new DataPathCounts.Connections(1, 0)));
                 return null;
             }
         });

@@ -64,6 +64,12 @@ class PeerFlowsTest {
     void replicated_flows_are_listed_as_local_flows_after_a_takeover() {
         try (KernelDataplane dataplane = open(FLOWS);
                 ShadowTable shadows = dataplane.shadows(() -> PROXIES)) {
+            try (OwnFlows.Walk unfinished = dataplane.ownFlows(() -> PROXIES).walk()) {
+                assertThat(unfinished.next(flow -> {}))
+                        .as("a scan can be closed before its end")
+                        .isTrue();
+            }
+
             List<FlowRecord> sent = new ArrayList<>();
             for (int flow = 0; flow < FLOWS; flow++) {
                 sent.add(flow(flow));
@@ -137,14 +143,6 @@ class PeerFlowsTest {
     }
 
     @Test
-    void unfinished_scan_can_be_closed() {
-        try (KernelDataplane dataplane = open(FLOWS);
-                OwnFlows.Walk walk = dataplane.ownFlows(() -> PROXIES).walk()) {
-            assertThat(walk.next(flow -> {})).isTrue();
-        }
-    }
-
-    @Test
     void table_of_replicated_flows_survives_a_restart_and_a_resize() {
         NodeId another = new NodeId("x".repeat(64));
         long table;
@@ -197,7 +195,7 @@ class PeerFlowsTest {
     }
 
     @Test
-    void replicated_flows_of_an_unknown_peer_are_dropped_at_startup() {
+    void replicated_flows_are_dropped_at_startup_if_their_peer_is_unknown_or_the_node_has_no_cluster() {
         try (KernelDataplane before = open(100);
                 ShadowTable shadows = before.shadows(() -> PROXIES);
                 BpfMap owners = BpfMap.open(pin(MapShape.SHADOW_OWNERS));
@@ -212,18 +210,12 @@ class PeerFlowsTest {
             assertThat(shadows.owners()).containsExactly(new NodeId("another"));
             assertThat(shadows.size()).isEqualTo(1);
             assertThat(shadows()).isEqualTo(1);
-        }
-    }
-
-    @Test
-    void node_without_a_cluster_drops_all_replicated_flows() {
-        try (KernelDataplane before = open(100);
-                ShadowTable shadows = before.shadows(() -> PROXIES)) {
             shadows.put(PEER, List.of(flow(0), flow(1)));
         }
+
         Settings alone = Settings.DEFAULT.withPinPath(pins).withMaxConnections(100);
         try (KernelDataplane _ = KernelDataplane.open(alone, ObjectFiles.shipped(), Set.of())) {
-            assertThat(shadows()).isZero();
+            assertThat(shadows()).as("without a cluster").isZero();
         }
         try (KernelDataplane again = open(100);
                 ShadowTable shadows = again.shadows(() -> PROXIES)) {

@@ -65,11 +65,18 @@ class TrafficTest {
         "NATIVE, 2001:db8:1::1, 2001:db8:2::2",
         "GENERIC, 10.0.1.1, 10.0.2.2"
     })
-    void connection_reaches_the_target_and_appears_in_flows_counters_and_events(XdpMode mode, String vip, String target)
-            throws Exception {
+    void connections_appear_in_flows_counters_and_events_until_they_close_or_are_deleted(
+            XdpMode mode, String vip, String target) throws Exception {
         try (KernelDataplane dataplane = lab.inside("lb", () -> lab.open(mode, vip, target));
-                FlowStream stream = new FlowStream(dataplane.events(), names(target), event -> {});
                 ServerSocket server = lab.listen(target)) {
+            assertFirstConnectionIsTrackedUntilItCloses(dataplane, server, vip, target);
+            assertDeletedConnectionsAreNoLongerCountedOrListed(dataplane, server, vip, target);
+        }
+    }
+
+    private void assertFirstConnectionIsTrackedUntilItCloses(
+            KernelDataplane dataplane, ServerSocket server, String vip, String target) throws Exception {
+        try (FlowStream stream = new FlowStream(dataplane.events(), names(target), event -> {})) {
             try (TrafficLab.Conversation conversation = lab.new Conversation(server, vip)) {
                 conversation.exchange(42);
                 Flow flow = ConfirmedFlows.of(dataplane).getFirst();
@@ -108,36 +115,9 @@ class TrafficTest {
         }
     }
 
-    /**
-     * The data path ignores packets to addresses outside its VIP filter, so a restart must keep the VIP of an open
-     * connection in that filter. The test forces the restart to rebuild the filter: a wildcard listener first clears
-     * it, to simulate an upgrade from the first release.
-     */
-    @Test
-    void connection_of_a_removed_listener_survives_a_restart() throws Exception {
-        Image.ServiceKey anywhere = new Image.ServiceKey(Optional.empty(), 2, 80, 0, Protocol.TCP);
-        KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET));
-        try (ServerSocket server = lab.listen(TrafficLab.TARGET);
-                TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
-            try (first) {
-                first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
-                first.apply(new Write.RemoveService(anywhere));
-                first.apply(new Write.RemoveService(
-                        new Image.ServiceKey(Optional.of(IpAddress.parse(TrafficLab.VIP)), 0, 80, 0, Protocol.TCP)));
-                conversation.exchange(1);
-            }
-            try (KernelDataplane _ = lab.inside("lb", () -> TrafficLab.reopen(settings))) {
-                conversation.exchange(2);
-            }
-        }
-    }
-
-    @ParameterizedTest
-    @CsvSource({"10.0.1.1, 10.0.2.2", "2001:db8:1::1, 2001:db8:2::2"})
-    void deleted_connection_is_no_longer_counted_or_listed(String vip, String target) throws Exception {
-        try (KernelDataplane dataplane = lab.inside("lb", () -> lab.open(XdpMode.NATIVE, vip, target));
-                EventSource events = dataplane.events();
-                ServerSocket server = lab.listen(target);
+    private void assertDeletedConnectionsAreNoLongerCountedOrListed(
+            KernelDataplane dataplane, ServerSocket server, String vip, String target) throws Exception {
+        try (EventSource events = dataplane.events();
                 TrafficLab.Conversation ended = lab.new Conversation(server, vip);
                 TrafficLab.Conversation kept = lab.new Conversation(server, vip)) {
             ended.exchange(1);
@@ -173,6 +153,30 @@ class TrafficTest {
                 },
                 1000);
         return ends;
+    }
+
+    /**
+     * The data path ignores packets to addresses outside its VIP filter, so a restart must keep the VIP of an open
+     * connection in that filter. The test forces the restart to rebuild the filter: a wildcard listener first clears
+     * it, to simulate an upgrade from the first release.
+     */
+    @Test
+    void connection_of_a_removed_listener_survives_a_restart() throws Exception {
+        Image.ServiceKey anywhere = new Image.ServiceKey(Optional.empty(), 2, 80, 0, Protocol.TCP);
+        KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET));
+        try (ServerSocket server = lab.listen(TrafficLab.TARGET);
+                TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
+            try (first) {
+                first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
+                first.apply(new Write.RemoveService(anywhere));
+                first.apply(new Write.RemoveService(
+                        new Image.ServiceKey(Optional.of(IpAddress.parse(TrafficLab.VIP)), 0, 80, 0, Protocol.TCP)));
+                conversation.exchange(1);
+            }
+            try (KernelDataplane _ = lab.inside("lb", () -> TrafficLab.reopen(settings))) {
+                conversation.exchange(2);
+            }
+        }
     }
 
     @Test

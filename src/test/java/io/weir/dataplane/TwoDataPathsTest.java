@@ -92,13 +92,18 @@ class TwoDataPathsTest {
     void attaching_fails_and_names_the_owner_if_another_data_path_uses_the_interface(TcHook.Kind kind)
             throws Exception {
         attach(0, "front0", kind);
-        assertThatThrownBy(() -> attach(1, "front0", kind))
-                .isInstanceOf(DataplaneException.class)
-                .hasMessageContaining("interface front0 is held by the data path under " + pins.getFirst());
-        assertThat(isAttached(0, kind)).isTrue();
+        inside("lb", () -> {
+            try (KernelDataplane second = openWithTargets(1, kind)) {
+                assertThatThrownBy(() -> attach(second, "front0"))
+                        .isInstanceOf(DataplaneException.class)
+                        .hasMessageContaining("interface front0 is held by the data path under " + pins.getFirst());
+                assertThat(isAttached(0, kind)).isTrue();
 
-        inside("lb", () -> Detach.everythingUnder(pins.getFirst(), kind));
-        attach(1, "front0", kind);
+                Detach.everythingUnder(pins.getFirst(), kind);
+                attach(second, "front0");
+                return null;
+            }
+        });
         assertThat(isAttached(1, kind)).isTrue();
     }
 
@@ -114,8 +119,15 @@ class TwoDataPathsTest {
     }
 
     @Test
-    void data_path_of_another_network_namespace_cannot_be_opened_or_detached() throws Exception {
+    void another_network_namespace_can_locate_a_data_path_but_cannot_disturb_it() throws Exception {
         attach(0, "front0", TcHook.Kind.LINK);
+
+        assertOtherNamespaceLearnsWhereItIsAttached();
+        assertOtherNamespaceCannotOpenOrDetach();
+        assertSameNameInOtherNamespaceDoesNotConflict();
+    }
+
+    private void assertOtherNamespaceCannotOpenOrDetach() throws Exception {
         String elsewhere = "the data path under " + pins.getFirst() + " is attached in another network namespace";
         assertThatThrownBy(() -> inside("other", () -> open(0, TcHook.Kind.LINK)))
                 .isInstanceOf(DataplaneException.class)
@@ -127,9 +139,7 @@ class TwoDataPathsTest {
     }
 
     /** Both namespaces have an interface named front0, so the name alone cannot identify the attachment. */
-    @Test
-    void a_reader_in_another_network_namespace_learns_where_the_data_path_is_attached() throws Exception {
-        attach(0, "front0", TcHook.Kind.LINK);
+    private void assertOtherNamespaceLearnsWhereItIsAttached() throws Exception {
         assertThat(inside("lb", () -> elsewhere(0))).isEmpty();
         assertThat(inside("lb", () -> hooks(0))).containsExactly("front0");
         assertThat(inside("other", () -> elsewhere(0)))
@@ -139,6 +149,17 @@ class TwoDataPathsTest {
         assertThat(inside("other", () -> DataPathLocations.absence(pins.getLast())))
                 .startsWith("nothing is pinned under " + pins.getLast())
                 .contains("other pin paths on this host: ", pins.getFirst().toString());
+    }
+
+    private void assertSameNameInOtherNamespaceDoesNotConflict() throws Exception {
+        inside("other", () -> {
+            try (KernelDataplane dataplane = open(1, TcHook.Kind.LINK)) {
+                attach(dataplane, "front0");
+            }
+            return Detach.everythingUnder(pins.getLast());
+        });
+        assertThat(isAttached(0, TcHook.Kind.LINK)).isTrue();
+        assertThat(sysctl("net.ipv6.conf.all.forwarding")).isEqualTo("1");
     }
 
     private Optional<String> elsewhere(int number) {
@@ -167,24 +188,9 @@ class TwoDataPathsTest {
         assertThat(sysctls()).isEqualTo(before);
     }
 
-    @Test
-    void interfaces_with_the_same_name_in_two_namespaces_do_not_conflict() throws Exception {
-        attach(0, "front0", TcHook.Kind.LINK);
-        inside("other", () -> {
-            try (KernelDataplane dataplane = open(1, TcHook.Kind.LINK)) {
-                attach(dataplane, "front0");
-            }
-            return Detach.everythingUnder(pins.getLast());
-        });
-        assertThat(isAttached(0, TcHook.Kind.LINK)).isTrue();
-        assertThat(sysctl("net.ipv6.conf.all.forwarding")).isEqualTo("1");
-    }
-
     private void attach(int number, String name, TcHook.Kind kind) throws Exception {
         inside("lb", () -> {
-            try (KernelDataplane dataplane = open(number, kind)) {
-                dataplane.apply(new Write.PutTarget(1, LOCAL));
-                dataplane.apply(new Write.PutTarget(2, V6));
+            try (KernelDataplane dataplane = openWithTargets(number, kind)) {
                 attach(dataplane, name);
                 return number;
             }
@@ -194,6 +200,13 @@ class TwoDataPathsTest {
     private static void attach(KernelDataplane dataplane, String name) {
         int index = NetworkInterfaces.index(name).orElseThrow();
         dataplane.apply(new Write.Attach(name, new Image.Hook(index, XdpMode.TC)));
+    }
+
+    private KernelDataplane openWithTargets(int number, TcHook.Kind kind) {
+        KernelDataplane dataplane = open(number, kind);
+        dataplane.apply(new Write.PutTarget(1, LOCAL));
+        dataplane.apply(new Write.PutTarget(2, V6));
+        return dataplane;
     }
 
     private KernelDataplane open(int number, TcHook.Kind kind) {

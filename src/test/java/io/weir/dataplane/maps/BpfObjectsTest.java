@@ -14,58 +14,67 @@ import io.weir.linux.bpf.MapInfo;
 import io.weir.testing.KernelTest;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 @KernelTest
 class BpfObjectsTest {
 
+    private static final Sizes SIZES = new Sizes(50_000, true, 0);
+
+    private static BpfObjects objects;
+
+    @BeforeAll
+    static void load() {
+        objects = LoadedObjects.load(ObjectFiles.shipped(), SIZES, Map.of());
+    }
+
+    @AfterAll
+    static void close() {
+        objects.close();
+    }
+
     @Test
     void all_objects_load_and_share_their_maps() {
-        try (BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
-            int settings = objects.map(MapShape.SETTINGS).info().id();
-            for (String program : List.of(BpfObjects.XDP, BpfObjects.INGRESS, BpfObjects.EGRESS, BpfObjects.EXPIRE)) {
-                assertThat(MapIds.usedBy(objects.program(program))).as(program).contains(settings);
-            }
-            assertThat(MapIds.usedBy(objects.program(BpfObjects.ORDER)))
-                    .contains(objects.map(MapShape.EXPIRY).info().id());
-            MapShape.ALL.forEach(shape -> {
-                MapInfo info = objects.map(shape.name()).info();
-                assertThat(info.type()).as(shape.name()).isEqualTo(shape.type());
-                assertThat(info.keySize()).as(shape.name()).isEqualTo(shape.keySize());
-                assertThat(info.valueSize()).as(shape.name()).isEqualTo(shape.valueSize());
-            });
+        int settings = objects.map(MapShape.SETTINGS).info().id();
+        for (String program : List.of(BpfObjects.XDP, BpfObjects.INGRESS, BpfObjects.EGRESS, BpfObjects.EXPIRE)) {
+            assertThat(MapIds.usedBy(objects.program(program))).as(program).contains(settings);
         }
+        assertThat(MapIds.usedBy(objects.program(BpfObjects.ORDER)))
+                .contains(objects.map(MapShape.EXPIRY).info().id());
+        MapShape.ALL.forEach(shape -> {
+            MapInfo info = objects.map(shape.name()).info();
+            assertThat(info.type()).as(shape.name()).isEqualTo(shape.type());
+            assertThat(info.keySize()).as(shape.name()).isEqualTo(shape.keySize());
+            assertThat(info.valueSize()).as(shape.name()).isEqualTo(shape.valueSize());
+        });
     }
 
     @Test
     void maps_have_the_requested_sizes() {
-        try (BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(50_000, true, 0), Map.of())) {
-            assertThat(objects.map(MapShape.FLOWS).info().maxEntries()).isEqualTo(4672);
-            assertThat(objects.map(MapShape.TOTALS).info().maxEntries()).isEqualTo(50_000);
-        }
+        assertThat(objects.map(MapShape.FLOWS).info().maxEntries()).isEqualTo(4672);
+        assertThat(objects.map(MapShape.TOTALS).info().maxEntries()).isEqualTo(50_000);
     }
 
     @Test
     void existing_maps_are_reused_and_expiry_starts() {
-        try (BpfObjects first = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
-                BpfMap flows = first.map(MapShape.FLOWS).duplicate();
-                BpfObjects second =
-                        LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of(MapShape.FLOWS, flows))) {
-            first.startExpiry();
+        try (BpfMap flows = objects.map(MapShape.FLOWS).duplicate();
+                BpfObjects second = LoadedObjects.load(ObjectFiles.shipped(), SIZES, Map.of(MapShape.FLOWS, flows))) {
+            objects.startExpiry();
             second.startExpiry();
             assertThat(second.map(MapShape.FLOWS).info().id())
                     .isEqualTo(flows.info().id());
             assertThat(second.map(MapShape.TOTALS).info().id())
-                    .isNotEqualTo(first.map(MapShape.TOTALS).info().id());
+                    .isNotEqualTo(objects.map(MapShape.TOTALS).info().id());
         }
     }
 
     @Test
     void the_expiry_timer_can_be_restarted_by_another_program_while_it_runs() {
-        try (BpfObjects first = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
-                BpfObjects second = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), first.maps())) {
+        try (BpfObjects second = LoadedObjects.load(ObjectFiles.shipped(), SIZES, objects.maps())) {
             for (int i = 0; i < 1000; i++) {
-                first.startExpiry();
+                objects.startExpiry();
                 second.startExpiry();
             }
         }
@@ -73,32 +82,26 @@ class BpfObjectsTest {
 
     @Test
     void arp_packet_is_passed_to_the_kernel() {
-        try (BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
-            byte[] packet = new byte[60];
-            packet[12] = 0x08;
-            packet[13] = 0x06; // ARP
-            assertThat(io.weir.linux.bpf.TestRun.packet(packet)
-                            .on(objects.program(BpfObjects.XDP))
-                            .action())
-                    .isEqualTo(2);
-        }
+        byte[] packet = new byte[60];
+        packet[12] = 0x08;
+        packet[13] = 0x06; // ARP
+        assertThat(io.weir.linux.bpf.TestRun.packet(packet)
+                        .on(objects.program(BpfObjects.XDP))
+                        .action())
+                .isEqualTo(2);
     }
 
     @Test
-    void unused_preloaded_program_is_released_on_close() {
-        BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
-        int settings = objects.map(MapShape.SETTINGS).info().id();
-        objects.preload(BpfObjects.XDP);
-        objects.close();
+    void close_releases_an_unused_preloaded_program_and_makes_later_loads_fail() {
+        BpfObjects closed = LoadedObjects.load(ObjectFiles.shipped(), SIZES, Map.of());
+        int settings = closed.map(MapShape.SETTINGS).info().id();
+        closed.preload(BpfObjects.XDP);
+
+        closed.close();
+
         Await.until(
                 "no program holds the maps",
                 () -> catchThrowable(() -> MapIds.open(settings).close()) != null);
-    }
-
-    @Test
-    void loading_a_program_after_close_fails() {
-        BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of());
-        objects.close();
-        assertThatThrownBy(() -> objects.program(BpfObjects.XDP).close()).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> closed.program(BpfObjects.XDP).close()).isInstanceOf(IllegalStateException.class);
     }
 }

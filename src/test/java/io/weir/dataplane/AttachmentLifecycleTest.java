@@ -1,0 +1,141 @@
+package io.weir.dataplane;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.attach.Detach;
+import io.weir.engine.image.Image;
+import io.weir.engine.image.Write;
+import io.weir.linux.bpf.Xdp;
+import io.weir.linux.net.NetworkInterfaces;
+import io.weir.model.Endpoint;
+import io.weir.model.Settings.XdpMode;
+import io.weir.testing.LabTest;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Tests what restarting and detaching the data path do to its hooks and to the host. */
+@LabTest
+class AttachmentLifecycleTest extends KernelDataplaneFixture {
+
+    @Test
+    void renamed_interface_stays_attached() throws Exception {
+        inside(() -> {
+            int index = NetworkInterfaces.index("front").orElseThrow();
+            Image.Hook hook = new Image.Hook(index, XdpMode.NATIVE);
+            int program;
+            try (KernelDataplane dataplane = open(settings)) {
+                dataplane.apply(new Write.Attach("front", hook));
+                program = Xdp.query(index).orElseThrow().programId();
+                namespaces.in("lb", "ip link set front down; ip link set front name other; ip link set other up");
+                dataplane.networkChanged();
+                dataplane.apply(new Write.Attach("other", hook));
+                dataplane.apply(new Write.Detach("front"));
+                assertThat(Xdp.query(index).orElseThrow().programId()).isEqualTo(program);
+                assertThat(dataplane.read().hooks()).containsOnly(Map.entry("other", hook));
+                assertThat(dataplane.attachments()).containsOnlyKeys("other");
+            }
+            namespaces.in("lb", "ip link set other down; ip link set other name front; ip link set front up");
+            try (KernelDataplane next = open(settings)) {
+                assertThat(next.read().hooks()).containsOnly(Map.entry("front", hook));
+            }
+            return null;
+        });
+    }
+
+    @Test
+    void restart_replaces_the_programs_of_attached_hooks() throws Exception {
+        inside(() -> {
+            int index = NetworkInterfaces.index("front").orElseThrow();
+            try (KernelDataplane first = open(settings)) {
+                first.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.NATIVE)));
+            }
+            int program = Xdp.query(index).orElseThrow().programId();
+            try (KernelDataplane second = open(settings)) {
+                assertThat(Xdp.query(index).orElseThrow().programId()).isNotEqualTo(program);
+                assertThat(second.read().hooks()).containsOnlyKeys("front");
+            }
+            return null;
+        });
+    }
+
+    @Test
+    void detaching_leaves_nothing_behind_and_restores_what_was_changed() throws Exception {
+        String before = sysctls();
+        inside(() -> {
+            try (KernelDataplane dataplane = open(settings)) {
+                write(dataplane);
+                dataplane.apply(new Write.PutTarget(5, Endpoint.of("127.0.0.1", 80)));
+                dataplane.apply(new Write.Attach(
+                        "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.NATIVE)));
+                assertThat(sysctls()).isNotEqualTo(before);
+                assertThat(dataplane.hostChanges())
+                        .anyMatch(line -> line.contains("net.ipv4.conf.front.forwarding = 1"));
+            }
+            assertThat(Detach.everythingUnder(pins))
+                    .contains("detached xdp@front", "detached tc-egress@front")
+                    .anyMatch(line -> line.contains("restored net.ipv6.conf.all.forwarding = 0"));
+            assertThat(Xdp.query(NetworkInterfaces.index("front").orElseThrow()))
+                    .isEmpty();
+            assertThat(Detach.everythingUnder(pins)).isEmpty();
+            return null;
+        });
+        assertThat(sysctls()).isEqualTo(before);
+        assertThat(pins).doesNotExist();
+        assertThat(namespaces.in("lb", "tc qdisc show dev front; bpftool net show dev front | grep -c weir || true"))
+                .doesNotContain("clsact")
+                .endsWith("0\n");
+    }
+
+    @Test
+    void the_veth_pair_that_delays_fragments_is_maintained_until_detach() throws Exception {
+        String links = "ip -br link | grep -o 'weir-[0-9a-f]*-[01]@' | sort";
+        String made = inside(() -> {
+            open(settings).close();
+            return namespaces.in("lb", links);
+        });
+        assertThat(made.lines()).hasSize(2);
+        String line = made.substring(0, made.indexOf('@'));
+        inside(() -> {
+            int index = NetworkInterfaces.index(line).orElseThrow();
+            open(settings).close();
+            assertThat(NetworkInterfaces.index(line))
+                    .as("the next process takes them over")
+                    .hasValue(index);
+            namespaces.in("lb", "ip link delete " + line);
+            try (KernelDataplane dataplane = open(settings)) {
+                namespaces.in("lb", "ip link delete " + line);
+                dataplane.networkChanged();
+                assertThat(NetworkInterfaces.index(line))
+                        .as("removed while it runs")
+                        .isPresent();
+            }
+            assertThat(Detach.everythingUnder(pins)).contains("removed the interface " + line);
+            assertThat(NetworkInterfaces.index(line)).isEmpty();
+            return null;
+        });
+    }
+
+    @Test
+    void route_localnet_is_enabled_only_while_attached_with_a_loopback_target() throws Exception {
+        inside(() -> {
+            String localnet = "cat /proc/sys/net/ipv4/conf/front/route_localnet";
+            try (KernelDataplane dataplane = open(settings)) {
+                dataplane.apply(new Write.Attach(
+                        "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.NATIVE)));
+                assertThat(namespaces.in("lb", localnet).strip()).isEqualTo("0");
+                dataplane.apply(new Write.PutTarget(1, Endpoint.of("127.0.0.1", 8080)));
+                assertThat(namespaces.in("lb", localnet).strip()).isEqualTo("1");
+                dataplane.apply(new Write.Detach("front"));
+                assertThat(namespaces.in("lb", localnet).strip()).isEqualTo("0");
+            }
+            return null;
+        });
+    }
+
+    private String sysctls() {
+        return namespaces.in(
+                "lb",
+                "for f in /proc/sys/net/ipv4/conf/*/forwarding /proc/sys/net/ipv4/conf/*/route_localnet"
+                        + " /proc/sys/net/ipv6/conf/*/forwarding; do echo $f $(cat $f); done");
+    }
+}
