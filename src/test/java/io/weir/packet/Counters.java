@@ -59,7 +59,8 @@ public record Counters(
         for (int target : both) {
             Map<Count, Long> counts = targets.getOrDefault(target, Map.of());
             Map<Count, Long> earlier = before.targets.getOrDefault(target, Map.of());
-            Map<Count, Long> difference = minus(counts, earlier, new EnumMap<>(Count.class));
+            Map<Count, Long> difference =
+                    counts.equals(earlier) ? Map.of() : minus(counts, earlier, new EnumMap<>(Count.class));
             if (!difference.isEmpty()) {
                 changed.put(target, difference);
             }

@@ -262,14 +262,13 @@ public final class DataPath implements AutoCloseable {
         try (Arena arena = Arena.ofConfined()) {
             Map<Reason, Long> reasons = new EnumMap<>(Reason.class);
             BpfMap verdicts = objects.map(MapShape.VERDICTS);
-            MemorySegment value = arena.allocate(verdicts.valueSize(), 8);
-            for (Reason reason : Reason.values()) {
-                verdicts.lookup(Installation.number(reason.ordinal(), arena), value);
+            Reason[] all = Reason.values();
+            verdicts.forEach((key, value) -> {
                 long sum = sum(value, verdicts.cpuStride());
                 if (sum != 0) {
-                    reasons.put(reason, sum);
+                    reasons.put(all[key.get(JAVA_INT, 0)], sum);
                 }
-            }
+            });
             Map<Integer, Map<Counters.Count, Long>> targets = targetCounters(arena);
             return new Counters(reasons, targets, connections(targets), tables.flowCount());
         }
@@ -383,7 +382,11 @@ public final class DataPath implements AutoCloseable {
     static void deleteAll(BpfMap map) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = arena.allocate(map.keySize(), 8);
-            while (map.nextKey(MemorySegment.NULL, key)) {
+            MemorySegment next = arena.allocate(map.keySize(), 8);
+            boolean more = map.nextKey(MemorySegment.NULL, next);
+            while (more) {
+                // Find the next key before deleting, or the kernel would search all buckets from the start again.
+                more = map.nextKey(key.copyFrom(next), next);
                 map.delete(key);
             }
         }
@@ -393,6 +396,7 @@ public final class DataPath implements AutoCloseable {
     public void close() {
         shadows.close();
         tables.close();
+        installation.close();
         if (hellos == null) {
             SpareObjects.keep(objects, connections);
         } else {

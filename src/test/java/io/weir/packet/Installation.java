@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Writes a {@link Setup} into the maps. */
-final class Installation {
+final class Installation implements AutoCloseable {
 
     /** A target table with at least this many slots also stores a list of its group's members. */
     private static final int LISTED = 64;
@@ -41,6 +41,8 @@ final class Installation {
     private final BpfObjects objects;
     private final Surroundings surroundings;
     private final int room;
+    private final MappedArray words;
+    private final MappedArray members;
     private final Set<Integer> portWords = new TreeSet<>();
     private int generation;
     private Set<Optional<IpAddress>> before = Set.of();
@@ -50,6 +52,8 @@ final class Installation {
         this.room = room;
         this.objects = objects;
         this.surroundings = surroundings;
+        this.words = map(MapShape.SLOTS).map();
+        this.members = map(MapShape.MEMBERS).map();
     }
 
     void write(Setup setup) {
@@ -196,36 +200,33 @@ final class Installation {
     private void groups(Setup setup, Arena arena) {
         int offset = 1;
         MemorySegment slice = ServiceAbi.Group.LAYOUT.allocate(arena);
-        try (MappedArray words = map(MapShape.SLOTS).map();
-                MappedArray members = map(MapShape.MEMBERS).map()) {
-            for (int group = 0; group < 8; group++) {
-                for (Family family : Family.values()) {
-                    Setup.Slice of = new Setup.Slice(group, family);
-                    List<Integer> slots = setup.slots().getOrDefault(of, List.of());
-                    // Repeat the slots until the table is large enough to have a member list. This does not change
-                    // which target is chosen.
-                    int times = slots.isEmpty() ? 0 : Math.ceilDiv(LISTED, slots.size());
-                    ServiceAbi.Group.OFFSET.set(slice, offset);
-                    ServiceAbi.Group.SIZE.set(slice, slots.size() * times);
-                    List<Integer> list = new ArrayList<>(List.of(
-                            setup.members(of, true).size(),
-                            setup.members(of, false).size()));
-                    list.addAll(setup.members(of, true));
-                    list.addAll(setup.members(of, false));
-                    setup.members(of, true).forEach(target -> list.add(Collections.frequency(slots, target)));
-                    for (int i = 0; i < list.size(); i++) {
-                        members.writeShorts(
-                                Math.ceilDiv(offset, 16) + i, list.get(i).shortValue());
-                    }
-                    int next = offset + ROOM;
-                    for (int target : slots) {
-                        for (int i = 0; i < times; i++) {
-                            words.writeShorts(offset++, (short) target);
-                        }
-                    }
-                    offset = next;
-                    map(MapShape.GROUPS).update(number(2 * group + family.ordinal(), arena), slice);
+        for (int group = 0; group < 8; group++) {
+            for (Family family : Family.values()) {
+                Setup.Slice of = new Setup.Slice(group, family);
+                List<Integer> slots = setup.slots().getOrDefault(of, List.of());
+                // Repeat the slots until the table is large enough to have a member list. This does not change
+                // which target is chosen.
+                int times = slots.isEmpty() ? 0 : Math.ceilDiv(LISTED, slots.size());
+                ServiceAbi.Group.OFFSET.set(slice, offset);
+                ServiceAbi.Group.SIZE.set(slice, slots.size() * times);
+                List<Integer> taking = setup.members(of, true);
+                List<Integer> others = setup.members(of, false);
+                List<Integer> list = new ArrayList<>(List.of(taking.size(), others.size()));
+                list.addAll(taking);
+                list.addAll(others);
+                taking.forEach(target -> list.add(Collections.frequency(slots, target)));
+                for (int i = 0; i < list.size(); i++) {
+                    members.writeShorts(
+                            Math.ceilDiv(offset, 16) + i, list.get(i).shortValue());
                 }
+                int next = offset + ROOM;
+                for (int target : slots) {
+                    for (int i = 0; i < times; i++) {
+                        words.writeShorts(offset++, (short) target);
+                    }
+                }
+                offset = next;
+                map(MapShape.GROUPS).update(number(2 * group + family.ordinal(), arena), slice);
             }
         }
     }
@@ -325,17 +326,15 @@ final class Installation {
                 bits.merge(role.port(), 4 | 8, (a, b) -> a | b);
             }
         }
+        Map<Integer, Long> values = new HashMap<>();
+        bits.forEach((port, flags) -> values.merge(
+                port / ServiceAbi.PORTS_IN_WORD,
+                (long) flags << ServiceAbi.PORT_BITS * (port % ServiceAbi.PORTS_IN_WORD),
+                (a, b) -> a | b));
+        portWords.addAll(values.keySet());
         MemorySegment word = arena.allocate(8, 8);
-        bits.keySet().forEach(port -> portWords.add(port / ServiceAbi.PORTS_IN_WORD));
         for (int index : portWords) {
-            long value = 0;
-            for (Map.Entry<Integer, Integer> port : bits.entrySet()) {
-                if (port.getKey() / ServiceAbi.PORTS_IN_WORD == index) {
-                    value |=
-                            (long) port.getValue() << ServiceAbi.PORT_BITS * (port.getKey() % ServiceAbi.PORTS_IN_WORD);
-                }
-            }
-            word.set(ValueLayout.JAVA_LONG, 0, value);
+            word.set(ValueLayout.JAVA_LONG, 0, values.getOrDefault(index, 0L));
             map(MapShape.PORTS).update(number(index, arena), word);
         }
     }
@@ -346,5 +345,11 @@ final class Installation {
 
     static MemorySegment number(int value, Arena arena) {
         return arena.allocateFrom(ValueLayout.JAVA_INT, value);
+    }
+
+    @Override
+    public void close() {
+        words.close();
+        members.close();
     }
 }

@@ -1,6 +1,7 @@
 package io.weir.packet;
 
 import io.weir.dataplane.abi.NodeAbi;
+import java.util.HexFormat;
 
 /** An Ethernet address as a number of 48 bits. */
 public record Mac(long bits) {
@@ -22,10 +23,6 @@ public record Mac(long bits) {
 
     @Override
     public String toString() {
-        StringBuilder text = new StringBuilder();
-        for (byte octet : bytes()) {
-            text.append(text.isEmpty() ? "" : ":").append(String.format("%02x", octet));
-        }
-        return text.toString();
+        return HexFormat.ofDelimiter(":").formatHex(bytes());
     }
 }

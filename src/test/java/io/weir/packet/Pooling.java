@@ -138,12 +138,9 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
      * server.
      */
     static void forgetAllButClients(BpfObjects objects) {
-        try (Arena arena = Arena.ofConfined()) {
-            for (String name : List.of(MapShape.TURNS, MapShape.LOADS, MapShape.FIRST_CHOICES, MapShape.SAVED_SYNS)) {
-                entries(objects.map(name), arena)
-                        .forEach((key, value) -> objects.map(name).update(key, value.fill((byte) 0)));
-            }
-        }
+        Stream.of(MapShape.TURNS, MapShape.LOADS, MapShape.FIRST_CHOICES, MapShape.SAVED_SYNS)
+                .map(objects::map)
+                .forEach(SpareObjects::empty);
     }
 
     /** The entries of a map, without array elements that are all zero. */

@@ -52,6 +52,7 @@ public enum Role {
     private final IpAddress v6;
     private final int port;
     private final Side side;
+    private final boolean isTarget = name().endsWith("TARGET");
 
     Role(String v4, String v6, int port, Side side) {
         this.v4 = IpAddress.parse(v4);
@@ -83,6 +84,6 @@ public enum Role {
     }
 
     public boolean isTarget() {
-        return name().endsWith("TARGET");
+        return isTarget;
     }
 }

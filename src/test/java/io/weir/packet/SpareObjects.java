@@ -44,7 +44,8 @@ final class SpareObjects {
         spareConnections = connections;
     }
 
-    private static void empty(BpfMap map) {
+    /** Zeroes an array, or removes all entries of another kind of map. */
+    static void empty(BpfMap map) {
         int entries = map.info().maxEntries();
         if (map.info().type() == MapInfo.RINGBUF) {
             try (RingBuffer ring = new RingBuffer(map)) {

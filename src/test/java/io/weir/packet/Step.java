@@ -189,14 +189,13 @@ public final class Step {
             assertThat(Dissector.wrongChecksums(expected))
                     .as("checksums the row expects")
                     .isEmpty();
-            assertThat(Dissector.wrongChecksums(outcome.frame()))
-                    .as("wrong checksums")
-                    .isEmpty();
         }
-        assertThat(Dissector.text(outcome.frame())).isEqualTo(Dissector.text(expected));
-        assertThat(HexFormat.of().formatHex(outcome.frame()))
-                .as("bytes")
-                .isEqualTo(HexFormat.of().formatHex(expected));
+        if (!Arrays.equals(outcome.frame(), expected)) { // describing frames is slow, so do it only for a failure
+            assertThat(Dissector.text(outcome.frame())).isEqualTo(Dissector.text(expected));
+            assertThat(HexFormat.of().formatHex(outcome.frame()))
+                    .as("bytes")
+                    .isEqualTo(HexFormat.of().formatHex(expected));
+        }
         assertVerdictAndCounters(verdict);
     }
 
