@@ -1,8 +1,10 @@
 package io.weir.failover;
 
+import io.weir.cli.CommandFailure;
 import io.weir.failover.Rack.Place;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.BuiltProgram;
+import io.weir.testing.DirectCommands;
 import io.weir.testing.Leftovers;
 import io.weir.testing.Run;
 import java.io.IOException;
@@ -184,7 +186,14 @@ public final class WeirBalancer implements Balancer {
     @Override
     public void close() {
         end();
-        detach("--force");
+        Path namespace = rack.path(place.role());
+        try {
+            if (Files.exists(namespace)) { // a host that was powered off has none
+                DirectCommands.run(namespace, pins, node -> node.detach(true));
+            }
+        } catch (CommandFailure failed) {
+            System.err.println(place.role() + ": " + failed); // continue, so that the other hosts are cleaned up
+        }
     }
 
     /** Stops the process. The data path continues. */

@@ -47,6 +47,12 @@ public record Link(Host host, String device, Host other, String otherDevice) {
         return this;
     }
 
+    /** Restores the default offloads of a veth pair. Neither end may run native XDP. */
+    Link withOffloads() {
+        ends(end -> "ethtool -K " + end + " tx on tso on gso on gro off >/dev/null");
+        return this;
+    }
+
     /**
      * Attaches an XDP program that passes all frames to {@code device}. A veth needs such a program to receive frames
      * that its peer sends by XDP_TX. For redirected frames, GRO is enough.

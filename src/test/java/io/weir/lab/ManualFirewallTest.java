@@ -15,6 +15,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -27,6 +29,25 @@ class ManualFirewallTest {
     private static final int OTHER_PORT = 7777;
     private static final String LARGE = "x".repeat(5000);
 
+    private static Site site;
+    private static Weir weir;
+
+    @BeforeAll
+    static void build() throws IOException {
+        site = Site.twoArm(1, Frames.WHOLE);
+        site.balancer().run("ip link set back1 mtu 1300");
+        site.serverHost(1).run("ip link set eth0 mtu 1300");
+        site.balancer().run("nft -f " + site.lab().write("rules.nft", rules()));
+        Backend.start(site.serverHost(1), "past", OTHER_PORT);
+        Backend.start(site.client(), "outside", OTHER_PORT);
+        weir = new Weir(site.balancer(), "weir");
+    }
+
+    @AfterAll
+    static void close() {
+        site.close();
+    }
+
     /**
      * The backend link has a smaller MTU, so the kernel must fragment the packets, and they pass through the firewall.
      */
@@ -34,28 +55,23 @@ class ManualFirewallTest {
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})
     void the_documented_firewall_rules_block_direct_connections_to_backends_but_not_listener_traffic(XdpMode mode)
             throws Exception {
-        try (Site site = Site.twoArm(1, Frames.WHOLE)) {
-            site.balancer().run("ip link set back1 mtu 1300");
-            site.serverHost(1).run("ip link set eth0 mtu 1300");
-            site.balancer().run("nft -f " + site.lab().write("rules.nft", rules()));
-            Backend.start(site.serverHost(1), "past", OTHER_PORT);
-            Backend.start(site.client(), "outside", OTHER_PORT);
-            new Weir(site.balancer(), "weir").run(site.desired(Settings.DEFAULT.withXdpMode(mode), 100));
+        weir.runOrReconfigure(weir.text(site.desired(Settings.DEFAULT.withXdpMode(mode), 100)));
+        assertThat(weir.pinnedMode("front")).isEqualToIgnoringCase(mode.name());
+        site.client().run("ip route flush cache"); // deletes the path MTU that an earlier case has learned
 
-            try (Conversation tcp = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT);
-                    Conversation udp = Conversation.udp(site.client(), Site.VIP_V4, Site.PORT);
-                    Conversation opened = Conversation.tcp(site.serverHost(1), Site.CLIENT_V4, OTHER_PORT);
-                    Conversation asked = Conversation.udp(site.serverHost(1), Site.CLIENT_V4, OTHER_PORT)) {
-                assertThat(tcp.ask(LARGE)).isEqualTo("web1");
-                assertThat(udp.ask(LARGE)).isEqualTo("web1");
-                assertThat(opened.ask(LARGE)).isEqualTo("outside");
-                assertThat(asked.ask(LARGE)).isEqualTo("outside");
-            }
-            assertThatThrownBy(() -> past(site)).isInstanceOf(SocketTimeoutException.class);
+        try (Conversation tcp = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT);
+                Conversation udp = Conversation.udp(site.client(), Site.VIP_V4, Site.PORT);
+                Conversation opened = Conversation.tcp(site.serverHost(1), Site.CLIENT_V4, OTHER_PORT);
+                Conversation asked = Conversation.udp(site.serverHost(1), Site.CLIENT_V4, OTHER_PORT)) {
+            assertThat(tcp.ask(LARGE)).isEqualTo("web1");
+            assertThat(udp.ask(LARGE)).isEqualTo("web1");
+            assertThat(opened.ask(LARGE)).isEqualTo("outside");
+            assertThat(asked.ask(LARGE)).isEqualTo("outside");
         }
+        assertThatThrownBy(ManualFirewallTest::past).isInstanceOf(SocketTimeoutException.class);
     }
 
-    private static void past(Site site) throws IOException {
+    private static void past() throws IOException {
         InetAddress any = new InetSocketAddress(0).getAddress();
         String target = site.serverV4(1).address().toString();
         Conversation.tcp(site.client(), any, target, OTHER_PORT, 1500).close();

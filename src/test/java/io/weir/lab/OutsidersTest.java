@@ -12,8 +12,8 @@ import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Tests that another local user, a neighbour on the link and a web page can neither control nor read a node. */
@@ -27,29 +27,35 @@ class OutsidersTest {
     private static final int OTHER_PORT = 7777;
     private static final int TIMEOUT_MS = 1500;
 
-    private Site site;
-    private Weir weir;
+    private static Site site;
+    private static Weir weir;
+    private static Program node;
+    private static Path log;
 
-    @BeforeEach
-    void build() {
+    @BeforeAll
+    static void start() {
         site = Site.twoArm(1, Frames.OFFLOADED);
         weir = new Weir(site.balancer(), "weir");
+        log = site.lab().file("access.log");
+        node = weir.begin(config(weir, ""));
+        node.await(line -> line.contains(" ready: "));
     }
 
-    @AfterEach
-    void close() {
+    @AfterAll
+    static void close() {
         site.close();
     }
 
     /** One listener leads to a remote target, and one to a target on the load balancer's loopback address. */
-    private String config(String settings) {
+    private static String config(Weir weir, String settings) {
         return """
                 {:proxies
                  [{:name "web" :listen {:interfaces ["front"] :address "%1$s" :port %2$d}
                    :default-target {:ip "%3$s" :port %4$d}}
                   {:name "local" :listen {:interfaces ["front"] :address "%1$s" :port %5$d}
                    :default-target {:ip "127.0.0.1" :port %4$d}}]
-                 :settings {:pin-path "%6$s" :admin-api {:enabled true} %7$s}}
+                 :settings {:pin-path "%6$s" :admin-api {:enabled true} :metrics {:enabled true}
+                            :closing-timeout-sec 1 :access-log {:enabled true :path "%7$s"} %8$s}}
                 """.formatted(
                         Site.VIP_V4,
                         Site.PORT,
@@ -57,25 +63,18 @@ class OutsidersTest {
                         Site.SERVER_PORT,
                         LOCAL_PORT,
                         weir.pins(),
+                        log,
                         settings);
-    }
-
-    private Program run(String settings) {
-        Program program = weir.begin(config(settings));
-        program.await(line -> line.contains(" ready: "));
-        return program;
     }
 
     @Test
     void an_unprivileged_user_cannot_read_pins_or_the_access_log_or_take_locks() throws Exception {
-        Path log = site.lab().file("access.log");
-        Program program = run(":closing-timeout-sec 1 :access-log {:enabled true :path \"" + log + "\"}");
         assertThat(ask(Site.VIP_V4, Site.PORT)).isEqualTo("web1");
         Await.until("the connection is in the log", () -> log.toFile().length() > 0);
 
         assertThat(readable(log.getParent() + " -type f")).contains("weir.edn").doesNotContain("access.log");
         assertThat(readable(weir.pins() + " -not -path '*/links*'")).isEmpty();
-        assertThat(locked(program)).isNotEmpty().allSatisfy(inode -> {
+        assertThat(locked(node)).isNotEmpty().allSatisfy(inode -> {
             assertThat(site.balancer().run("find /run/weir -inum " + inode)).isNotEmpty();
             assertThat(readable("/run/weir -inum " + inode))
                     .as("what cannot be opened cannot be locked")
@@ -100,13 +99,16 @@ class OutsidersTest {
 
     @Test
     void a_pin_path_owned_by_another_user_is_refused_and_the_user_is_named() {
-        site.balancer().run("mkdir -p " + weir.pins() + " && chown 65534:65534 " + weir.pins());
+        try (Site other = Site.twoArm(1, Frames.OFFLOADED)) {
+            Weir refused = new Weir(other.balancer(), "weir");
+            other.balancer().run("mkdir -p " + refused.pins() + " && chown 65534:65534 " + refused.pins());
 
-        Program.End end = weir.begin(config("")).end();
+            Program.End end = refused.begin(config(refused, "")).end();
 
-        assertThat(end.status()).isEqualTo(1);
-        assertThat(end.errors())
-                .anySatisfy(line -> assertThat(line).contains(weir.pins() + " belongs to the user nobody"));
+            assertThat(end.status()).isEqualTo(1);
+            assertThat(end.errors())
+                    .anySatisfy(line -> assertThat(line).contains(refused.pins() + " belongs to the user nobody"));
+        }
     }
 
     @Test
@@ -114,7 +116,6 @@ class OutsidersTest {
         for (int port : List.of(Site.SERVER_PORT, OTHER_PORT)) {
             Backend.start(site.balancer(), "local", new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port));
         }
-        run(":metrics {:enabled true}");
         site.client()
                 .run("ip addr flush dev lo; ip route add 127.0.0.0/8 via 192.0.2.1;"
                         + " sysctl -qw net.ipv4.conf.all.route_localnet=1 net.ipv4.conf.eth0.route_localnet=1");
@@ -132,20 +133,23 @@ class OutsidersTest {
     void a_neighbour_cannot_reach_other_ports_of_a_target_if_protect_targets_is_set() throws Exception {
         Backend.start(site.serverHost(1), "past", OTHER_PORT);
         String target = site.serverV4(1).address().toString();
-        Program open = run("");
-        open.await(line -> line.contains("reach every port of " + target));
+        node.await(line -> line.contains("reach every port of " + target));
         assertThat(ask(target, OTHER_PORT)).isEqualTo("past");
 
-        assertThat(weir.reload(config(":protect-targets true")).status()).isZero();
+        try {
+            assertThat(weir.reload(config(weir, ":protect-targets true")).status())
+                    .isZero();
 
-        assertUnanswered(target, OTHER_PORT);
-        assertUnanswered(target, Site.SERVER_PORT);
-        assertThat(ask(Site.VIP_V4, Site.PORT)).isEqualTo("web1");
+            assertUnanswered(target, OTHER_PORT);
+            assertUnanswered(target, Site.SERVER_PORT);
+            assertThat(ask(Site.VIP_V4, Site.PORT)).isEqualTo("web1");
+        } finally {
+            weir.reconfigure(config(weir, ""));
+        }
     }
 
     @Test
     void the_admin_api_rejects_cross_origin_browser_requests() {
-        run("");
         String drain = "-H 'Content-Type: text/plain' -d '{\"target\": \"" + site.serverV4(1) + "\"}' ";
 
         assertThat(call("", "status")).isEqualTo("200");

@@ -20,8 +20,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -92,12 +93,13 @@ class PathMtuTest {
     private static Host server;
     private static List<Link> links;
     private static Echo echo;
+    private static Weir weir;
 
     @Parameter
     XdpMode mode;
 
-    @BeforeParameterizedClassInvocation
-    static void build(XdpMode mode) {
+    @BeforeAll
+    static void build() {
         lab = new Lab();
         List<Host> hosts = List.of("client", "r1", "r2", "lb", "r3", "r4", "server").stream()
                 .map(lab::host)
@@ -106,7 +108,7 @@ class PathMtuTest {
         client = hosts.getFirst();
         server = hosts.getLast();
         links = IntStream.range(0, SUBNETS.size())
-                .mapToObj(i -> cable(hosts.get(i), hosts.get(i + 1), SUBNETS.get(i), mode))
+                .mapToObj(i -> cable(hosts.get(i), hosts.get(i + 1), SUBNETS.get(i)))
                 .toList();
         Host balancer = hosts.get(3);
         balancer.address(
@@ -116,14 +118,24 @@ class PathMtuTest {
         }
         echo = Echo.serve(server, MEGABYTES);
         Tenant.start(server, "tenant", SniSite.EXACT_PORT);
-        new Weir(balancer, "weir").run(desired(mode));
+        weir = new Weir(balancer, "weir");
     }
 
-    private static Link cable(Host host, Host right, Subnet subnet, XdpMode mode) {
+    /** All modes share one node. The cables have offloads only in TC mode, because XDP needs complete frames. */
+    @BeforeParameterizedClassInvocation
+    static void switchTo(XdpMode mode) {
+        links.forEach(Link::withoutOffloads);
+        weir.runOrReconfigure(weir.text(desired(mode)));
+        if (mode == XdpMode.TC) {
+            links.forEach(Link::withOffloads);
+        }
+    }
+
+    private static Link cable(Host host, Host right, Subnet subnet) {
         Link link = lab.link(host, "right", right, "left");
         host.address("right", subnet.v4(1) + "/24", subnet.v6(1) + "/64");
         right.address("left", subnet.v4(2) + "/24", subnet.v6(2) + "/64");
-        return mode == XdpMode.TC ? link : link.withoutOffloads();
+        return link;
     }
 
     /** Adds a route to each subnet through the adjacent host in that direction. */
@@ -166,7 +178,7 @@ class PathMtuTest {
                 name, listen, group, List.of(), List.of(new SniRoute("a.test", group, false)), false, Optional.empty());
     }
 
-    @AfterParameterizedClassInvocation
+    @AfterAll
     static void close() {
         lab.close();
     }

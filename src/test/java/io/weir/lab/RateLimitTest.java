@@ -6,6 +6,10 @@ import io.weir.testing.LabTest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests rate limits with real connections. */
@@ -15,23 +19,52 @@ class RateLimitTest {
     private static final int BURST = 5;
     private static final int COMING = 40;
 
+    private static ControlSite control;
+    private static int clientNumber = 100;
+
+    @BeforeAll
+    static void start() {
+        control = ControlSite.start(1, "", "");
+    }
+
+    @AfterAll
+    static void stop() {
+        if (control != null) {
+            control.close();
+        }
+    }
+
+    /** Gives each test its own client address, whose token bucket is still full. */
+    @BeforeEach
+    void useNewClientAddress() {
+        String address = "192.0.2." + ++clientNumber;
+        control.site().client().address("eth0", address + "/24");
+        control.site().client().run("ip route replace " + Site.VIP_V4 + " dev eth0 src " + address);
+    }
+
+    @AfterEach
+    void removeLimits() {
+        write("");
+        control.console().post("reload", "");
+    }
+
     @Test
     void a_rate_limit_drops_excess_new_connections_without_affecting_established_ones() throws Exception {
-        try (ControlSite control = ControlSite.start(1, "", "");
-                Conversation established = control.open()) {
+        try (Conversation established = control.open()) {
             assertThat(established.ask()).isEqualTo("web1");
             for (String whose : new String[] {"source", "backend"}) {
+                String reason = whose.equals("source") ? "source_limited" : "target_limited";
+                long dropped = control.weir().pinnedVerdict(reason);
                 long begun = System.nanoTime();
                 control.console().post("rate-limits/" + whose, "{\"requests-per-sec\":1,\"burst\":" + BURST + "}");
 
-                int answered = requireLimited(control, begun);
+                int answered = requireLimited(begun);
 
                 assertThat(answered).isGreaterThanOrEqualTo(BURST);
-                String reason = whose.equals("source") ? "source_limited" : "target_limited";
                 for (int i = 0; i < BURST; i++) {
                     assertThat(established.ask()).isEqualTo("web1");
                 }
-                assertThat(control.weir().verdict(reason)).isGreaterThanOrEqualTo(COMING - answered);
+                assertThat(control.weir().pinnedVerdict(reason) - dropped).isGreaterThanOrEqualTo(COMING - answered);
 
                 control.console().delete("rate-limits");
                 assertThat(control.ask(COMING)).isEqualTo(Map.of("web1", COMING));
@@ -42,32 +75,26 @@ class RateLimitTest {
 
     @Test
     void a_rate_limit_can_be_set_and_removed_by_a_valid_reload() throws Exception {
-        try (ControlSite control = ControlSite.start(1, "", "")) {
-            String limit = ":rate-limits {:per-source {:requests-per-sec 1 :burst %d}}";
-            long begun = System.nanoTime();
-            write(control, limit.formatted(BURST));
-            control.console().post("reload", "");
-            assertThat(requireLimited(control, begun)).isGreaterThanOrEqualTo(BURST);
+        String limit = ":rate-limits {:per-source {:requests-per-sec 1 :burst %d}}";
+        long begun = System.nanoTime();
+        write(limit.formatted(BURST));
+        control.console().post("reload", "");
+        assertThat(requireLimited(begun)).isGreaterThanOrEqualTo(BURST);
 
-            write(control, limit.formatted(0));
-            Program.End refused = control.weir()
-                    .start(
-                            List.of(),
-                            "reload",
-                            "--pin-path",
-                            control.weir().pins().toString())
-                    .end();
-            assertThat(refused.status()).as(refused.toString()).isEqualTo(2);
-            assertThat(refused.errors()).singleElement().asString().contains("settings.rate-limits.per-source.burst: ");
-            requireLimited(control, begun);
+        write(limit.formatted(0));
+        Program.End refused = control.weir()
+                .start(List.of(), "reload", "--pin-path", control.weir().pins().toString())
+                .end();
+        assertThat(refused.status()).as(refused.toString()).isEqualTo(2);
+        assertThat(refused.errors()).singleElement().asString().contains("settings.rate-limits.per-source.burst: ");
+        requireLimited(begun);
 
-            write(control, "");
-            control.console().post("reload", "");
-            assertThat(control.ask(COMING)).isEqualTo(Map.of("web1", COMING));
-        }
+        write("");
+        control.console().post("reload", "");
+        assertThat(control.ask(COMING)).isEqualTo(Map.of("web1", COMING));
     }
 
-    private static void write(ControlSite control, String settings) {
+    private static void write(String settings) {
         control.weir().write(control.config(control.targets(100), "", settings));
     }
 
@@ -77,7 +104,7 @@ class RateLimitTest {
      * @param begun when the limit was set, or earlier
      * @return how many were answered
      */
-    private static int requireLimited(ControlSite control, long begun) {
+    private static int requireLimited(long begun) {
         Map<String, Integer> answers = control.ask(COMING);
         int answered = answers.getOrDefault("web1", 0);
         long seconds = Duration.ofNanos(System.nanoTime() - begun).toSeconds() + 1;

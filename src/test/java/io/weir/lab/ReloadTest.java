@@ -13,36 +13,43 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 
-/** Tests reloading a node's configuration file under traffic. */
+/**
+ * Tests reloading a node's configuration file under traffic. The tests share one node. The burst of signals comes last,
+ * because a late signal would apply the next test's file.
+ */
 @LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ReloadTest {
 
     private static final int FILES_PORT = 81;
     private static final int STORM = 50;
 
-    private Site site;
-    private Weir weir;
-    private Program node;
+    private static Site site;
+    private static Weir weir;
+    private static Program node;
 
-    @BeforeEach
-    void run() {
+    @BeforeAll
+    static void run() {
         site = Site.twoArm(2, Frames.OFFLOADED);
         List.of(1, 2).forEach(number -> Nginx.serve(site.serverHost(number)));
         weir = new Weir(site.balancer(), "weir");
         node = weir.run(desired(50, 50));
     }
 
-    @AfterEach
-    void close() {
+    @AfterAll
+    static void close() {
         site.close();
     }
 
     /** Returns a configuration with these weights. The weights apply to both the test servers and nginx. */
-    private Desired desired(int... weights) {
+    private static Desired desired(int... weights) {
         Desired names = site.desired(Settings.DEFAULT, weights);
         List<Proxy> proxies = new ArrayList<>(names.proxies());
         proxies.add(Site.proxy(
@@ -66,6 +73,7 @@ class ReloadTest {
     }
 
     @Test
+    @Order(1)
     void a_download_survives_weight_changes_target_removals_and_refused_reloads() throws Exception {
         Nginx.Asset asset = Nginx.asset(site.lab(), "big", 256);
         Download download =
@@ -102,6 +110,7 @@ class ReloadTest {
     }
 
     @Test
+    @Order(2)
     void a_burst_of_reload_signals_applies_the_last_file_and_loses_no_connection() {
         for (int signal = 1; signal <= STORM; signal++) {
             weir.write(weir.text(desired(signal, 100 - signal)));

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.testing.LabTest;
 import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -14,90 +16,97 @@ import org.junit.jupiter.params.provider.ValueSource;
 @LabTest
 class RemovedListenerTest {
 
+    private static ControlSite control;
+    private static Weir weir;
+    private static Program node;
+
+    @BeforeAll
+    static void start() {
+        control = ControlSite.with(2);
+        weir = control.weir();
+        run(control.config(control.targets(100), "", ""));
+    }
+
+    @AfterAll
+    static void stop() {
+        control.close();
+    }
+
+    private static void run(String config) {
+        node = weir.begin(config);
+        node.await(line -> line.contains(" ready: "));
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"removed", "moved"})
     void an_interface_without_listeners_stays_attached_across_a_restart_until_its_connections_end(String change)
             throws Exception {
-        try (ControlSite control = ControlSite.with(1)) {
-            Weir weir = control.weir();
-            String before = control.config(control.targets(100), "", "");
-            String after = change.equals("moved")
-                    ? before.replace("\"front\"", "\"back1\"")
-                    : before.replaceFirst("(?s):proxies .*:settings", ":proxies [] :settings");
-            Program node = weir.begin(before);
-            node.await(line -> line.contains(" ready: "));
-            try (Conversation open = control.open()) {
-                assertThat(open.ask()).isEqualTo("web1");
+        String before = control.config(control.targets(100), "", "");
+        String after = change.equals("moved")
+                ? before.replace("\"front\"", "\"back1\"")
+                : before.replaceFirst("(?s):proxies .*:settings", ":proxies [] :settings");
+        weir.reconfigure(before);
+        try (Conversation open = control.open()) {
+            assertThat(open.ask()).isEqualTo("web1");
 
-                weir.write(after);
-                control.console().post("reload", "");
-                assertThat(open.ask()).isEqualTo("web1");
-                assertThat(control.ask()).isEqualTo(ControlSite.NOBODY);
+            weir.write(after);
+            control.console().post("reload", "");
+            assertThat(open.ask()).isEqualTo("web1");
+            assertThat(control.ask()).isEqualTo(ControlSite.NOBODY);
 
-                node.kill();
-                weir.begin(after).await(line -> line.contains(" ready: "));
-                assertThat(open.ask()).isEqualTo("web1");
-                assertThat(control.ask()).isEqualTo(ControlSite.NOBODY);
-                assertThat(front(control))
-                        .singleElement()
-                        .extracting(hook -> hook.path("why").asText())
-                        .isEqualTo("no listener is left; it is detached when its connections have ended");
-            }
-            Await.until("the interface is detached", () -> front(control).isEmpty());
-            assertThat(weir.attachedAs("front")).isEmpty();
+            node.kill();
+            run(after);
+            assertThat(open.ask()).isEqualTo("web1");
+            assertThat(control.ask()).isEqualTo(ControlSite.NOBODY);
+            assertThat(front())
+                    .singleElement()
+                    .extracting(hook -> hook.path("why").asText())
+                    .isEqualTo("no listener is left; it is detached when its connections have ended");
         }
+        Await.until("the interface is detached", () -> front().isEmpty());
+        assertThat(weir.pinnedMode("front")).isEmpty();
     }
 
     @Test
     void a_connection_survives_when_its_proxy_moves_and_its_interface_loses_the_last_listener() throws Exception {
-        try (ControlSite control = ControlSite.with(1)) {
-            Weir weir = control.weir();
-            String web = control.config(control.targets(100), "", "");
-            String moved = web.replace("\"front\"", "\"back1\"");
-            String other = ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"
-                    .formatted(control.targets(100));
-            Program node = weir.begin(web.replace(":proxies [", other));
-            node.await(line -> line.contains(" ready: "));
-            try (Conversation open = control.open()) {
-                assertThat(open.ask()).isEqualTo("web1");
+        String web = control.config(control.targets(100), "", "");
+        String moved = web.replace("\"front\"", "\"back1\"");
+        String other = ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"
+                .formatted(control.targets(100));
+        weir.reconfigure(web.replace(":proxies [", other));
+        try (Conversation open = control.open()) {
+            assertThat(open.ask()).isEqualTo("web1");
 
-                node.kill();
-                weir.begin(moved.replace(":proxies [", other)).await(line -> line.contains(" ready: "));
-                weir.write(moved);
-                control.console().post("reload", "");
-                assertThat(open.ask()).isEqualTo("web1");
-            }
-            Await.until("the interface is detached", () -> front(control).isEmpty());
+            node.kill();
+            run(moved.replace(":proxies [", other));
+            weir.write(moved);
+            control.console().post("reload", "");
+            assertThat(open.ask()).isEqualTo("web1");
         }
+        Await.until("the interface is detached", () -> front().isEmpty());
     }
 
     @Test
     void a_drain_waits_for_connections_that_were_opened_before_the_listener_port_changed() throws Exception {
-        try (ControlSite control = ControlSite.with(1)) {
-            String before = control.config(control.targets(100), "", "");
-            control.weir().begin(before).await(line -> line.contains(" ready: "));
-            try (Conversation open = control.open()) {
-                assertThat(open.ask()).isEqualTo("web1");
-                control.weir().write(before.replaceFirst(":port " + Site.PORT, ":port 81"));
-                control.console().post("reload", "");
+        // Only this test uses the second server, so the drain neither counts nor affects other tests' connections.
+        String before = control.config("\"" + control.site().serverV4(2) + "\"", "", "");
+        weir.reconfigure(before);
+        try (Conversation open = control.open()) {
+            assertThat(open.ask()).isEqualTo("web2");
+            weir.write(before.replaceFirst(":port " + Site.PORT, ":port 81"));
+            control.console().post("reload", "");
 
-                control.console()
-                        .post("drains", "{\"target\":\"" + control.site().serverV4(1) + "\"}");
-                JsonNode drain = control.console().get("drains").get(0);
-                assertThat(drain.required("status").asText()).isEqualTo("draining");
-                assertThat(drain.required("current-connections").asInt()).isOne();
-            }
-            Await.until(
-                    "the drain is complete",
-                    () -> control.console()
-                            .get("drains")
-                            .at("/0/status")
-                            .asText()
-                            .equals("completed"));
+            control.console().post("drains", "{\"target\":\"" + control.site().serverV4(2) + "\"}");
+            JsonNode drain = control.console().get("drains").get(0);
+            assertThat(drain.required("status").asText()).isEqualTo("draining");
+            assertThat(drain.required("current-connections").asInt()).isOne();
         }
+        Await.until(
+                "the drain is complete",
+                () -> control.console().get("drains").at("/0/status").asText().equals("completed"));
     }
 
-    private static List<JsonNode> front(ControlSite control) {
+    private static List<JsonNode> front() {
         return control.console()
                 .get("interfaces")
                 .valueStream()

@@ -15,8 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests a node on a host with other nodes and network namespaces, and with interfaces that get renamed. */
 @LabTest
@@ -57,7 +55,8 @@ class SharedHostTest {
     }
 
     @Test
-    void nodes_in_different_network_namespaces_are_independent() throws Exception {
+    void nodes_in_different_network_namespaces_are_independent_and_cannot_take_over_each_others_pins()
+            throws Exception {
         try (Site site = Site.twoArm(1, Frames.OFFLOADED);
                 Site elsewhere = Site.twoArm(1, Frames.OFFLOADED)) {
             Weir weir = new Weir(site.balancer(), "weir");
@@ -71,16 +70,11 @@ class SharedHostTest {
             stranger.detach();
             assertThat(ask(site.client(), Site.VIP_V6)).isEqualTo("web1");
             assertThat(node.isAlive()).isTrue();
-        }
-    }
 
-    @Test
-    void the_bpf_pins_of_a_node_in_another_network_namespace_are_not_touched() throws Exception {
-        try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
-            Weir weir = new Weir(site.balancer(), "weir");
-            Desired desired = site.desired(Settings.DEFAULT, 100);
-            weir.run(desired).kill();
-            Program.End end = new Weir(site.client(), "weir").begin(desired).end();
+            node.kill();
+            Program.End end = new Weir(site.client(), "weir")
+                    .begin(site.desired(Settings.DEFAULT, 100))
+                    .end();
             assertThat(end.status()).isEqualTo(1);
             assertThat(end.errors())
                     .anyMatch(line -> line.contains(data(weir) + " is attached in another network namespace"));
@@ -88,23 +82,34 @@ class SharedHostTest {
         }
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"TC", "NATIVE"})
-    void a_renamed_interface_is_attached_again_when_its_name_is_restored(XdpMode mode) throws Exception {
-        try (Site site = Site.twoArm(1, mode == XdpMode.NATIVE ? Frames.WHOLE : Frames.OFFLOADED)) {
+    @Test
+    void a_renamed_interface_is_attached_again_when_its_name_is_restored() throws Exception {
+        try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
             Weir weir = new Weir(site.balancer(), "weir");
-            Program node = weir.run(site.desired(Settings.DEFAULT.withXdpMode(mode), 100));
-            assertThat(ask(site.client(), Site.VIP_V4)).isEqualTo("web1");
+            Program node = weir.run(site.desired(Settings.DEFAULT.withXdpMode(XdpMode.TC), 100));
+            renameAndRestore(site, weir, XdpMode.TC);
 
-            site.balancer().run("ip link set front name away");
-            Await.until("it is let go", () -> weir.attachedAs("front").isEmpty());
+            site.cables().forEach(Link::withoutOffloads);
+            weir.reconfigure(weir.text(site.desired(Settings.DEFAULT.withXdpMode(XdpMode.NATIVE), 100)));
+            renameAndRestore(site, weir, XdpMode.NATIVE);
 
-            site.balancer().run("ip link set away name front");
-            Await.until("it is attached again", () -> weir.attachedAs("front").equalsIgnoreCase(mode.name()));
-            assertThat(ask(site.client(), Site.VIP_V4)).isEqualTo("web1");
-            assertThat(ask(site.client(), Site.VIP_V6)).isEqualTo("web1");
             assertThat(node.errors()).noneMatch(line -> line.startsWith("\tat "));
         }
+    }
+
+    private static void renameAndRestore(Site site, Weir weir, XdpMode mode) throws IOException {
+        assertThat(ask(site.client(), Site.VIP_V4)).as("before, in %s", mode).isEqualTo("web1");
+
+        site.balancer().run("ip link set front name away");
+        Await.until(
+                "front is released in " + mode, () -> weir.attachedAs("front").isEmpty());
+        site.balancer().run("ip link set away name front");
+        Await.until(
+                "front is attached again in " + mode,
+                () -> weir.attachedAs("front").equalsIgnoreCase(mode.name()));
+
+        assertThat(ask(site.client(), Site.VIP_V4)).as("IPv4 in %s", mode).isEqualTo("web1");
+        assertThat(ask(site.client(), Site.VIP_V6)).as("IPv6 in %s", mode).isEqualTo("web1");
     }
 
     private static String data(Weir weir) {

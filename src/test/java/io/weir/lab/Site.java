@@ -164,6 +164,15 @@ final class Site implements AutoCloseable {
         return link;
     }
 
+    /** Returns the load balancer's cables to the client and to the servers. Two-arm sites only. */
+    List<Link> cables() {
+        List<Link> cables = new ArrayList<>(List.of(new Link(balancer, "front", client, "eth0")));
+        for (int number = 1; number <= serverHosts.size(); number++) {
+            cables.add(new Link(balancer, "back" + number, serverHost(number), "eth0"));
+        }
+        return cables;
+    }
+
     /** Removes the cable between client and load balancer, with both interfaces. Two-arm sites only. */
     void pullFront() {
         balancer.run("ip link del front");

@@ -27,7 +27,7 @@ final class SniSite implements AutoCloseable {
     final Host client;
     final Host server;
     final Weir weir;
-    private final XdpMode mode;
+    private XdpMode mode;
 
     SniSite(XdpMode mode) {
         this.mode = mode;
@@ -43,15 +43,29 @@ final class SniSite implements AutoCloseable {
 
     /** Starts the node with these additional settings. */
     Program run(String settings) {
-        Program node = weir.begin("{:proxies [%s %s] :settings {:pin-path \"%s\" :xdp-mode :%s %s}}"
+        Program node = weir.begin(configuration(settings));
+        node.await(line -> line.contains(" ready: "));
+        return node;
+    }
+
+    /** Starts the node in this mode, or reconfigures it. The cables have offloads only in TC mode. */
+    void switchTo(XdpMode next) {
+        mode = next;
+        site.cables().forEach(Link::withoutOffloads);
+        weir.runOrReconfigure(configuration(""));
+        if (mode == XdpMode.TC) {
+            site.cables().forEach(Link::withOffloads);
+        }
+    }
+
+    private String configuration(String settings) {
+        return "{:proxies [%s %s] :settings {:pin-path \"%s\" :xdp-mode :%s %s}}"
                 .formatted(
                         proxy("https", Site.VIP_V4, "10.80.1.2", "127.0.0.1"),
                         proxy("https6", Site.VIP_V6, "fd80:1::2", "fd80:1::1"),
                         weir.pins(),
                         mode.name().toLowerCase(Locale.ROOT),
-                        settings));
-        node.await(line -> line.contains(" ready: "));
-        return node;
+                        settings);
     }
 
     private String proxy(String name, String vip, String server, String local) {

@@ -12,8 +12,9 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -24,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests SNI routing with real clients and servers. */
 @LabTest
 @ParameterizedClass(name = "{0}")
-@EnumSource(names = {"TC", "NATIVE", "GENERIC"})
+@EnumSource(names = {"NATIVE", "GENERIC", "TC"})
 class SniTest {
 
     /** Commands that make a host lose 1 % of the received packets and delay 2 %, which reorders them. */
@@ -44,14 +45,22 @@ class SniTest {
     @Parameter
     XdpMode mode;
 
-    @BeforeParameterizedClassInvocation
-    static void build(XdpMode mode) {
-        sni = new SniSite(mode);
+    @BeforeAll
+    static void build() {
+        sni = new SniSite(XdpMode.NATIVE);
         pem = TlsServers.start(sni.server);
-        sni.run("");
     }
 
-    @AfterParameterizedClassInvocation
+    /** All modes share one node. Each mode has its own client ports, so that it meets no flow of an earlier mode. */
+    @BeforeParameterizedClassInvocation
+    static void switchTo(XdpMode mode) {
+        int firstPort = 25_000 + 10_000 * mode.ordinal();
+        sni.client.run("sysctl -qw net.ipv4.ip_local_port_range='%d %d'".formatted(firstPort, firstPort + 9_999));
+        sni.switchTo(mode);
+        assertThat(sni.weir.pinnedMode("front")).isEqualToIgnoringCase(mode.name());
+    }
+
+    @AfterAll
     static void close() {
         sni.close();
     }
@@ -190,6 +199,8 @@ class SniTest {
 
     private void overBadWay(String vip, int megabytes) throws Exception {
         List<Host> ends = List.of(sni.client, sni.server);
+        Path defaults =
+                sni.site.lab().write("sysctl.conf", sni.client.run("sysctl net.ipv4.tcp_dsack net.ipv4.tcp_rmem"));
         // The test counts the SACK blocks that the server discards, so rule out the harmless causes. A large receive
         // buffer keeps the client from dropping SACKed data. D-SACK is disabled because it can look invalid.
         sni.client.run("sysctl -qw net.ipv4.tcp_dsack=0 net.ipv4.tcp_rmem='4096 33554432 33554432'");
@@ -200,7 +211,8 @@ class SniTest {
             assertThat(visit.greet(hello("exact.a.test", 1700))).isEqualTo("exact");
             visit.exchange(megabytes);
         } finally {
-            ends.forEach(end -> end.run("nft delete table netdev bad; ip link del slow"));
+            ends.forEach(end -> end.run("nft delete table netdev bad; ip link del slow; ip tcp_metrics flush all"));
+            sni.client.run("sysctl -qp " + defaults);
         }
         disordered = counted(sni.client, "TcpExtTCPOFOQueue") - disordered;
         assertThat(disordered)

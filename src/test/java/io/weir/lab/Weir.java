@@ -26,6 +26,7 @@ final class Weir {
     private final Host host;
     private final Path pins;
     private final Path config;
+    private boolean isConfigured;
 
     /** Creates a node whose BPF pin path and configuration file are derived from {@code name}, which must be unique. */
     Weir(Host host, String name) {
@@ -64,6 +65,31 @@ final class Weir {
     Program.End reload(String text) {
         write(text);
         return start(List.of(), "reload", "--pin-path", pins.toString()).end();
+    }
+
+    /** Like {@link #reload}, but starts no process. The reload must succeed. */
+    void reconfigure(String text) {
+        write(text);
+        directly(PinnedNode::reload);
+    }
+
+    /** Starts the node at the first call and reconfigures it at later calls, so that tests can share the node. */
+    void runOrReconfigure(String text) {
+        if (isConfigured) {
+            reconfigure(text);
+        } else {
+            begin(text).await(line -> line.contains(" ready: "));
+            isConfigured = true;
+        }
+    }
+
+    /** Like {@link #attachedAs}, but reads the pinned links without starting a process. */
+    String pinnedMode(String device) {
+        return directly(PinnedNode::status).interfaces().stream()
+                .filter(attached -> attached.name().equals(device))
+                .map(StatusView.InterfaceView::mode)
+                .findFirst()
+                .orElse("");
     }
 
     Program begin(String text) {
