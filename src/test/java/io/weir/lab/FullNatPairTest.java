@@ -44,6 +44,9 @@ class FullNatPairTest {
             drill.rack().in(Rack.BACKEND, "ip -4 route del default; ip -6 route del default");
             drill.client().hold(CONNECTIONS);
             Set<Integer> first = sourcePorts(drill, port);
+            // Replication is asynchronous, and a busy host may not have sent the newest connections yet.
+            WeirBalancer backup = (WeirBalancer) drill.node(Rack.Place.TWO).balancer();
+            Await.until("the backup has all connections", () -> backup.held() >= CONNECTIONS);
 
             Result result = drill.strike(Blow.KILL, Duration.ofMillis(500));
             assertThat(result.outcome().failures()).isEmpty();
