@@ -83,17 +83,19 @@ class CircuitTest {
                 failure.name().toLowerCase(java.util.Locale.ROOT), unanswered, console.reason(2));
     }
 
+    /** Starts a separate node, to test a circuit breaker that is enabled from the start. */
     @Test
     void the_circuit_breaker_closes_after_trial_connections_to_a_recovered_server_succeed() throws Exception {
-        ControlSite control = shared.withNewService(2, breaker(1000), ":recovery-step-sec 0");
-        AutoCloseable mending = Failure.RESETS.begin(control);
-        control.askUntilWeightsAre(100, 0);
-        mending.close();
+        try (ControlSite control = ControlSite.start(2, breaker(1000), ":recovery-step-sec 0")) {
+            AutoCloseable mending = Failure.RESETS.begin(control);
+            control.askUntilWeightsAre(100, 0);
+            mending.close();
 
-        control.askUntilWeightsAre(50, 50);
+            control.askUntilWeightsAre(50, 50);
 
-        assertThat(control.console().get("circuits").path(1).path("state").asText())
-                .isEqualTo("closed");
-        assertThat(control.ask(100)).containsKeys("web1", "web2").doesNotContainKey(ControlSite.NOBODY);
+            assertThat(control.console().get("circuits").path(1).path("state").asText())
+                    .isEqualTo("closed");
+            assertThat(control.ask(100)).containsKeys("web1", "web2").doesNotContainKey(ControlSite.NOBODY);
+        }
     }
 }

@@ -77,9 +77,9 @@ final class ControlSite implements AutoCloseable {
         return next;
     }
 
-    /** Returns a server that {@link #withNewService} has started. Servers are numbered from 1. */
+    /** Returns a server of this object's proxy. Servers are numbered from 1. */
     Backend server(int number) {
-        return servers.get(number - 1);
+        return portOffset == 0 ? site.server(number) : servers.get(number - 1);
     }
 
     Backend startServer(int number) {

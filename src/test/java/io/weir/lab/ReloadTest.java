@@ -112,6 +112,7 @@ class ReloadTest {
     @Test
     @Order(2)
     void a_burst_of_reload_signals_applies_the_last_file_and_loses_no_connection() {
+        weir.reconfigure(weir.text(desired(50, 50)));
         for (int signal = 1; signal <= STORM; signal++) {
             weir.write(weir.text(desired(signal, 100 - signal)));
             site.balancer().run("kill -HUP " + node.pid());
