@@ -173,9 +173,14 @@ record Judge(History history) {
                 plan.service().has(PERSISTENCE_PREFIX) ? client.net() : client);
     }
 
+    /**
+     * Whether the pool changed between the choices of the two connections' targets. The earlier connection can get its
+     * target last, because a silent client waits for the hello timeout.
+     */
     private boolean mayMove(Connection before, Connection after) {
+        double lastServed = Math.max(before.served, after.served);
         return history.periods(Rule.POOL_CHANGES, before)
-                .anyMatch(period -> period.to >= before.began && period.from <= after.served);
+                .anyMatch(period -> period.to >= before.began && period.from <= lastServed);
     }
 
     /** Whether the client must keep its server while a different server fails or recovers. */

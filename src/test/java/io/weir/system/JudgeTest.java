@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.system.Address.Family;
+import io.weir.system.Connection.Kind;
+import io.weir.system.Connection.Opening;
+import io.weir.system.Connection.Plan;
+import io.weir.system.History.Rule;
+import io.weir.system.Violation.Invariant;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the persistence check of the system test with invented connections, without running any node. */
+class JudgeTest {
+
+    private static final Service SERVICE = new Service(1, Set.of(Feature.HASHED_PERSISTENCE, Feature.SNI));
+
+    private final History history = new History();
+
+    /** All times are in seconds after the start of a drain. */
+    @ParameterizedTest(name = "served at {0} s and {1} s")
+    @CsvSource({"-0.9, -0.6, true", "-0.9, 0.5, false", "2.0, -0.6, false"})
+    void a_persistent_client_may_reach_two_servers_only_if_the_pool_changed_before_one_connection_was_served(
+            double firstServed, double secondServed, boolean isViolation) {
+        double drain = history.begin(Rule.POOL_CHANGES, _ -> true).from;
+        connect(1, drain - 1.0, drain + firstServed, 1);
+        connect(2, drain - 0.7, drain + secondServed, 0);
+
+        assertThat(new Judge(history).violations())
+                .filteredOn(violation -> violation.invariant == Invariant.PERSISTENCE_HOLDS)
+                .hasSize(isViolation ? 1 : 0);
+    }
+
+    private void connect(int id, double began, double served, int server) {
+        Plan plan = new Plan(
+                SERVICE, "p1", 8010, Family.V4, Address.CLIENTS.getFirst(), Kind.CLIENT_CLOSES, Opening.SILENT, false);
+        Connection connection = new Connection(plan, id, began);
+        connection.served = served;
+        connection.server = server;
+        connection.peer = Optional.of(new InetSocketAddress(plan.client().inet(Family.V4), id));
+        history.add(connection);
+    }
+}
