@@ -50,6 +50,18 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
+    void a_direct_connection_from_the_port_of_a_deleted_flow_is_not_reset(Family family) {
+        run(family, story -> {
+            story.handshake();
+            delete(story);
+
+            story.client(story.syn(CLIENT, TARGET)).passed(Reason.NOT_SERVICE);
+            story.target(story.tcp(TARGET, CLIENT, ACK)).passed(Reason.NOT_SERVICE);
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
     void a_half_closed_connection_is_reset_after_its_flow_is_deleted(Family family) {
         run(family, story -> {
             story.handshake();
