@@ -38,7 +38,7 @@ final class Traffic {
     private static final int SMALL_REQUESTS = 20;
     private static final int DATAGRAM = 4000; // needs three fragments at an MTU of 1,500
     private static final int DATAGRAM_TRIES = 3;
-    private static final int PATIENCE_MS = 3000;
+    private static final int TIMEOUT_MS = 3000;
 
     private static final byte TLS_HANDSHAKE = 22;
     private static final int HELLO_BYTES = 1800;
@@ -103,8 +103,8 @@ final class Traffic {
 
     private static Socket connect(InetSocketAddress server) throws IOException {
         Socket socket = new Socket();
-        socket.connect(server, PATIENCE_MS);
-        socket.setSoTimeout(PATIENCE_MS);
+        socket.connect(server, TIMEOUT_MS);
+        socket.setSoTimeout(TIMEOUT_MS);
         if (!NAME.isEmpty()) {
             socket.getOutputStream().write(hello());
         }
@@ -132,9 +132,9 @@ final class Traffic {
         int done = 0;
         try (Socket socket = connect(server)) {
             // An emulated NIC may transfer only one megabyte per second.
-            int patienceMs = 10_000 + bytes.length / 500;
-            Thread.ofVirtual().start(() -> closeAfter(patienceMs, socket));
-            socket.setSoTimeout(patienceMs);
+            int timeoutMs = 10_000 + bytes.length / 500;
+            Thread.ofVirtual().start(() -> closeAfter(timeoutMs, socket));
+            socket.setSoTimeout(timeoutMs);
             ask(socket, up ? 'u' : 'd', bytes.length);
             byte[] came = new byte[bytes.length];
             while (done < bytes.length) {
@@ -156,9 +156,9 @@ final class Traffic {
         }
     }
 
-    private static void closeAfter(int patienceMs, Socket socket) {
+    private static void closeAfter(int timeoutMs, Socket socket) {
         try {
-            Thread.sleep(patienceMs);
+            Thread.sleep(timeoutMs);
             socket.close();
         } catch (IOException | InterruptedException ended) {
             Thread.currentThread().interrupt();
@@ -174,7 +174,7 @@ final class Traffic {
         String wrong = "";
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(server);
-            socket.setSoTimeout(PATIENCE_MS / DATAGRAM_TRIES);
+            socket.setSoTimeout(TIMEOUT_MS / DATAGRAM_TRIES);
             for (int tries = 0; tries < DATAGRAM_TRIES; tries++) {
                 try {
                     socket.send(new DatagramPacket(bytes, bytes.length));
@@ -214,7 +214,7 @@ final class Traffic {
     /** Sends a small datagram and waits for its echo, with retries. */
     private static void greet(DatagramSocket socket) throws IOException {
         byte[] hello = new byte[4];
-        socket.setSoTimeout(PATIENCE_MS / DATAGRAM_TRIES);
+        socket.setSoTimeout(TIMEOUT_MS / DATAGRAM_TRIES);
         for (int tries = 1; ; tries++) {
             socket.send(new DatagramPacket(hello, hello.length));
             try {

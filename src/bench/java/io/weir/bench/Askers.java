@@ -21,7 +21,7 @@ final class Askers implements AutoCloseable {
 
     private static final int CLIENTS = 4;
     private static final int PORT = 8081;
-    private static final int PATIENCE_MS = 10_000;
+    private static final int TIMEOUT_MS = 10_000;
 
     private final long pause;
     private final AtomicLong answered = new AtomicLong();
@@ -53,7 +53,7 @@ final class Askers implements AutoCloseable {
             NetworkNamespace.run(namespace, () -> {
                 core.pin();
                 try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), PORT)) {
-                    socket.setSoTimeout(PATIENCE_MS);
+                    socket.setSoTimeout(TIMEOUT_MS);
                     socket.setTcpNoDelay(true);
                     ask(socket);
                 }

@@ -19,7 +19,7 @@ final class Bgp implements Part {
     private static final int ROUNDS = 5;
 
     private static final Duration WATCH = Duration.ofSeconds(2);
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Override
     public String name() {
@@ -92,7 +92,7 @@ final class Bgp implements Part {
             long start = System.nanoTime();
             client.mark();
             client.openEach(rate);
-            long connections = client.survey(WATCH, PATIENCE).fresh().attempts();
+            long connections = client.survey(WATCH, TIMEOUT).fresh().attempts();
             client.openEach(0);
             long nanos = System.nanoTime() - start;
             return new Burst(nanos, connections, cluster.spent().minus(before).toNanos() / (double) nanos);
@@ -102,7 +102,7 @@ final class Bgp implements Part {
     private static Row pause(String name, CheckingClient client, Runnable event) {
         client.mark();
         event.run();
-        Outcome outcome = client.survey(WATCH, PATIENCE);
+        Outcome outcome = client.survey(WATCH, TIMEOUT);
         Outcome.Held busy = outcome.of(Outcome.Group.BUSY);
         return Row.of(name, "ms of pause", "weir", busy.stall(0.99))
                 .noting("the longest: %.0f ms; the client's own: %.0f ms"

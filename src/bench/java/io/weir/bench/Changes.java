@@ -26,7 +26,7 @@ final class Changes implements Part {
     /** The interval at which the BPF maps are polled to see whether a change has taken effect. */
     private static final long LOOK_NANOS = 50_000;
 
-    private static final long PATIENCE_NANOS = 10_000_000_000L;
+    private static final long TIMEOUT_NANOS = 10_000_000_000L;
 
     @Override
     public String name() {
@@ -137,7 +137,7 @@ final class Changes implements Part {
         long start = System.nanoTime();
         CompletableFuture<HttpResponse<String>> answer = calls.send(call);
         while (seen.get().equals(before)) {
-            if (System.nanoTime() - start > PATIENCE_NANOS) {
+            if (System.nanoTime() - start > TIMEOUT_NANOS) {
                 throw new IOException("the data path has not got it: " + AdminCalls.require(call, answer.join()));
             }
             LockSupport.parkNanos(LOOK_NANOS);

@@ -18,7 +18,7 @@ final class Generator implements AutoCloseable {
     private static final int CHUNK = 1 << 14;
 
     /** Limits a burst on a busy CPU: its wall-clock time may be at most this factor times its planned CPU time. */
-    private static final int PATIENCE = 6;
+    private static final int TIMEOUT_FACTOR = 6;
 
     private final BenchObject object = BenchObject.load("generator", "generate", "sink", "redirect", "pass");
     private final MappedArray plans = object.map("plans").map();
@@ -80,7 +80,7 @@ final class Generator implements AutoCloseable {
     Burst send(FrameSource source, Core core, double seconds, long most) {
         long sunk = sunk();
         long sent = 0;
-        long deadline = System.nanoTime() + (long) (seconds * PATIENCE * 1e9);
+        long deadline = System.nanoTime() + (long) (seconds * TIMEOUT_FACTOR * 1e9);
         long start = core.spent();
         double elapsed;
         do {

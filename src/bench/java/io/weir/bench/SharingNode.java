@@ -50,7 +50,7 @@ final class SharingNode implements AutoCloseable {
 
     boolean isInSync(int peers) {
         return facts.isReady()
-                && facts.undrawn().isEmpty()
+                && facts.unsynchronizedPeers().isEmpty()
                 && facts.facts().size() == 1
                 && flows.status().peers().size() == peers
                 && flows.status().inSync();

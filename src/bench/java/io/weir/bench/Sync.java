@@ -34,7 +34,7 @@ final class Sync implements Part {
     private static final NodeId TWO = new NodeId("lb-2");
     private static final String NODE = "weir";
     private static final Map<Integer, String> PROXIES = Map.of(0, "web");
-    private static final long PATIENCE_NANOS = Duration.ofMinutes(2).toNanos();
+    private static final long TIMEOUT_NANOS = Duration.ofMinutes(2).toNanos();
 
     @Override
     public String name() {
@@ -100,7 +100,7 @@ final class Sync implements Part {
         }
 
         void await(String what, BooleanSupplier condition) {
-            long deadline = System.nanoTime() + PATIENCE_NANOS;
+            long deadline = System.nanoTime() + TIMEOUT_NANOS;
             while (!condition.getAsBoolean()) {
                 if (System.nanoTime() > deadline) {
                     throw new IllegalStateException(

@@ -242,7 +242,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.share(sync, conditions, readClock()));
     }
 
-    /** Starts to synchronize target state with all peers. This is finished when {@link #undrawn} is empty. */
+    /** Starts to synchronize target state with all peers. This is finished when {@link #unsynchronizedPeers} is empty. */
     public void exchangeWithAll() {
         runLocked(() -> exchange.exchangeWithAll(readClock()));
     }
@@ -253,8 +253,8 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     }
 
     /** Returns the peers that this node has not synchronized with since they joined or {@link #exchangeWithAll} ran. */
-    public Set<NodeId> undrawn() {
-        return locked(exchange::undrawn);
+    public Set<NodeId> unsynchronizedPeers() {
+        return locked(exchange::unsynchronizedPeers);
     }
 
     /** Returns all shared target state, including that of targets that only other nodes have configured. */

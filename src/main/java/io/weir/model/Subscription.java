@@ -39,8 +39,8 @@ public final class Subscription<E> implements AutoCloseable {
      * @return empty if none came in time
      * @throws InterruptedException if the thread was interrupted while it waited
      */
-    public Optional<E> next(Duration patience) throws InterruptedException {
-        return Optional.ofNullable(waiting.poll(patience.toNanos(), TimeUnit.NANOSECONDS));
+    public Optional<E> next(Duration timeout) throws InterruptedException {
+        return Optional.ofNullable(waiting.poll(timeout.toNanos(), TimeUnit.NANOSECONDS));
     }
 
     /** Removes and returns up to {@code limit} queued events, without blocking. */

@@ -98,8 +98,8 @@ class SharedFactsTest {
         Await.until(
                 "all nodes have fetched each other's facts",
                 () -> nodes.stream()
-                        .allMatch(node ->
-                                node.facts.isReady() && node.facts.undrawn().isEmpty()));
+                        .allMatch(node -> node.facts.isReady()
+                                && node.facts.unsynchronizedPeers().isEmpty()));
     }
 
     @AfterEach
@@ -227,7 +227,9 @@ class SharedFactsTest {
     @Test
     void a_manual_state_sync_is_answered_by_all_peers() {
         nodes.get(0).facts.exchangeWithAll();
-        Await.until("all have answered", () -> nodes.get(0).facts.undrawn().isEmpty());
+        Await.until(
+                "all have answered",
+                () -> nodes.get(0).facts.unsynchronizedPeers().isEmpty());
         assertThat(nodes.get(0).facts.counts().agreed()).isGreaterThanOrEqualTo(2);
     }
 

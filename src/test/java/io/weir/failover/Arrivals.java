@@ -90,9 +90,9 @@ final class Arrivals implements AutoCloseable {
     }
 
     /** Waits until a host gets the VIP. Returns empty if that does not happen within the timeout. */
-    Optional<Move> next(Duration patience) {
+    Optional<Move> next(Duration timeout) {
         try {
-            return Optional.ofNullable(arrivals.poll(patience.toMillis(), TimeUnit.MILLISECONDS));
+            return Optional.ofNullable(arrivals.poll(timeout.toMillis(), TimeUnit.MILLISECONDS));
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(interrupted);

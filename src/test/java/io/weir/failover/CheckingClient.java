@@ -65,11 +65,11 @@ public final class CheckingClient implements AutoCloseable {
     /**
      * Observes the connections, sends a request over each idle connection, and returns the results.
      *
-     * @param patience how long to wait for the answers; later answers count as missing
+     * @param timeout how long to wait for the answers; later answers count as missing
      */
-    public Outcome survey(Duration watch, Duration patience) {
+    public Outcome survey(Duration watch, Duration timeout) {
         try {
-            return JSON.readValue(ask("survey " + watch + " " + patience), Outcome.class);
+            return JSON.readValue(ask("survey " + watch + " " + timeout), Outcome.class);
         } catch (IOException wrong) {
             throw new UncheckedIOException(wrong);
         }

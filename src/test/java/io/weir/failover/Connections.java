@@ -47,7 +47,7 @@ public final class Connections {
 
     private static final long LONGEST_LIFE = TimeUnit.SECONDS.toNanos(10);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -172,7 +172,7 @@ public final class Connections {
             }
             return true;
         });
-        await("the connections are established", PATIENCE, () -> {
+        await("the connections are established", TIMEOUT, () -> {
             return vacant.isEmpty() && held.stream().allMatch(Talk::isSettled);
         });
         return true;

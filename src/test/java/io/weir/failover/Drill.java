@@ -18,7 +18,7 @@ import java.util.concurrent.locks.LockSupport;
 /** Runs a failover test ("drill"): causes failures on the load balancers while a client checks its connections. */
 public final class Drill implements AutoCloseable {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     /** The time that VRRP, ARP and TCP need to settle after a change. */
     private static final Duration CALM = Duration.ofSeconds(3);
@@ -159,10 +159,10 @@ public final class Drill implements AutoCloseable {
             client.struck(start);
             client.openEach(perSecond);
             hurt.put(struck, blow);
-            Move arrival = arrivals.next(PATIENCE)
+            Move arrival = arrivals.next(TIMEOUT)
                     .orElseThrow(() -> new IllegalStateException(
-                            "the VIP did not move within " + PATIENCE.toSeconds() + " s after " + blow.words()));
-            Outcome outcome = client.survey(watch, PATIENCE);
+                            "the VIP did not move within " + TIMEOUT.toSeconds() + " s after " + blow.words()));
+            Outcome outcome = client.survey(watch, TIMEOUT);
             master = holder(rest, arrival.to());
             double moved = Duration.between(start, arrival.time()).toNanos() / 1e6;
             return new Result(moved, Resent.forNeed(rack) - before, outcome);
@@ -199,7 +199,7 @@ public final class Drill implements AutoCloseable {
         mark();
         client.openEach(perSecond);
         what.run();
-        Outcome outcome = client.survey(watch, PATIENCE);
+        Outcome outcome = client.survey(watch, TIMEOUT);
         return new Result(Double.NaN, Resent.forNeed(rack) - before, outcome);
     }
 
@@ -239,7 +239,7 @@ public final class Drill implements AutoCloseable {
             long before = Resent.forNeed(rack);
             client.mark();
             what.run();
-            Outcome outcome = client.survey(length, PATIENCE);
+            Outcome outcome = client.survey(length, TIMEOUT);
             return new Silence(outcome, Resent.forNeed(rack) - before, arrivals.all(), Double.NaN);
         }
     }
@@ -251,7 +251,7 @@ public final class Drill implements AutoCloseable {
         Blow blow = first.getValue();
         hurt.remove(struck);
         switch (blow) {
-            case CUT -> rack.mend(struck);
+            case CUT -> rack.reconnect(struck);
             case FREEZE -> {
                 nodes.get(struck).end();
                 start(struck);

@@ -72,7 +72,7 @@ public final class NatBalancer implements Balancer {
             esac
             """;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     /**
      * The fraction of connections that must be replicated. It is below 1 because connections open and close while they
@@ -117,7 +117,7 @@ public final class NatBalancer implements Balancer {
         daemon = Optional.of(BackgroundProcess.start(
                 rack.path(place.role()),
                 List.of("conntrackd", "-C", files.resolve("conntrackd.conf").toString())));
-        Until.within(PATIENCE, () -> known(files, "internal") >= 0); // now keepalived can notify conntrackd
+        Until.within(TIMEOUT, () -> known(files, "internal") >= 0); // now keepalived can notify conntrackd
     }
 
     /**
@@ -130,7 +130,7 @@ public final class NatBalancer implements Balancer {
             return;
         }
         Path others = files.resolveSibling(rack.others(place).getFirst().role());
-        if (!Until.within(PATIENCE, () -> known(files, "external") >= known(others, "internal") * NEARLY_ALL)) {
+        if (!Until.within(TIMEOUT, () -> known(files, "external") >= known(others, "internal") * NEARLY_ALL)) {
             System.err.printf(
                     "weir: conntrackd on %s knows %,d of %,d connections%n",
                     place.role(), known(files, "external"), known(others, "internal"));

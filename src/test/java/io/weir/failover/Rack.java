@@ -222,7 +222,7 @@ public final class Rack implements AutoCloseable {
         return Timed.now(namespaces.path(SWITCH), "ip link set group " + place.number + " down");
     }
 
-    public void mend(Place place) {
+    public void reconnect(Place place) {
         in(SWITCH, "ip link set group " + place.number + " up");
     }
 

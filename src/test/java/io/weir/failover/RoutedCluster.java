@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  */
 public final class RoutedCluster implements AutoCloseable {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     /** The router configuration from the manual. */
     private static final Path ROUTER =
@@ -240,7 +240,7 @@ public final class RoutedCluster implements AutoCloseable {
     }
 
     private void await(String what, BooleanSupplier condition) {
-        if (!Until.withBackoff(PATIENCE, condition)) {
+        if (!Until.withBackoff(TIMEOUT, condition)) {
             throw new IllegalStateException("timed out waiting until " + what + "; the router has "
                     + rack.in(Rack.ROUTER, "ip route; ip -6 route")
                     + daemons.values().stream()

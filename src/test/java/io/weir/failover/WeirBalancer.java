@@ -31,7 +31,7 @@ public final class WeirBalancer implements Balancer {
 
     private static final Path EXAMPLES =
             Path.of(System.getProperty("weir.root", "."), "cluster-config").toAbsolutePath();
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Pattern CLUSTER = Pattern.compile("^lb_(cluster|sync|unprotected|promoted)_");
     private static final Path BPFFS = Path.of("/sys/fs/bpf");
 
@@ -164,8 +164,8 @@ public final class WeirBalancer implements Balancer {
     }
 
     private void await(String what, BooleanSupplier condition) {
-        if (!Until.within(PATIENCE, condition)) {
-            throw new IllegalStateException(place.role() + ": timed out after " + PATIENCE.toSeconds()
+        if (!Until.within(TIMEOUT, condition)) {
+            throw new IllegalStateException(place.role() + ": timed out after " + TIMEOUT.toSeconds()
                     + " s waiting until " + what + "; status: "
                     + metrics().stream().filter(CLUSTER.asPredicate()).toList());
         }

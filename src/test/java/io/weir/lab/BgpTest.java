@@ -52,7 +52,7 @@ class BgpTest {
             assertThat(cluster.weir(TWO, "standby")).contains("the VIPs have left");
             cluster.awaitRoutes(ONE);
             cluster.powerOff(TWO);
-            cluster.rack().mend(TWO);
+            cluster.rack().reconnect(TWO);
             cluster.start(TWO);
             assertThatThrownBy(() -> cluster.weir(ONE, "standby"))
                     .hasMessageContaining("no other node can take the VIPs");

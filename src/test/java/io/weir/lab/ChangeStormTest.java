@@ -46,7 +46,7 @@ class ChangeStormTest {
     private static final int CLIENTS = 6;
     private static final int KEPT = 4;
     private static final int QUESTIONS = 12;
-    private static final int PATIENCE_MS = 10_000;
+    private static final int TIMEOUT_MS = 10_000;
     private static final int FIRST_CLIENT_PORT = 10_000;
 
     /**
@@ -163,7 +163,7 @@ class ChangeStormTest {
             Conversation conversation;
             try {
                 conversation = Conversation.tcp(
-                        site.client(), new InetSocketAddress(clientPort), Site.VIP_V4, FIRST_PORT + port, PATIENCE_MS);
+                        site.client(), new InetSocketAddress(clientPort), Site.VIP_V4, FIRST_PORT + port, TIMEOUT_MS);
             } catch (ConnectException nobody) {
                 if (ledger.alwaysOpenSince(port, then)) {
                     throw new IOException("it was listened on throughout; " + evidence(port, clientPort, then), nobody);

@@ -87,9 +87,9 @@ class CircuitTest {
     @Test
     void the_circuit_breaker_closes_after_trial_connections_to_a_recovered_server_succeed() throws Exception {
         try (ControlSite control = ControlSite.start(2, breaker(1000), ":recovery-step-sec 0")) {
-            AutoCloseable mending = Failure.RESETS.begin(control);
+            AutoCloseable failure = Failure.RESETS.begin(control);
             control.askUntilWeightsAre(100, 0);
-            mending.close();
+            failure.close();
 
             control.askUntilWeightsAre(50, 50);
 

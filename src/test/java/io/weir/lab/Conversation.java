@@ -20,29 +20,28 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 abstract sealed class Conversation implements AutoCloseable {
 
-    private static final int PATIENCE_MS = 10_000;
+    private static final int TIMEOUT_MS = 10_000;
     private static final InetAddress ANY = new InetSocketAddress(0).getAddress();
 
     /** Connects from any address of the host. */
     static Conversation tcp(Host from, String to, int port) throws IOException {
-        return tcp(from, ANY, to, port, PATIENCE_MS);
+        return tcp(from, ANY, to, port, TIMEOUT_MS);
     }
 
-    static Conversation tcp(Host from, InetAddress local, String to, int port, int patienceMs) throws IOException {
-        return tcp(from, new InetSocketAddress(local, 0), to, port, patienceMs);
+    static Conversation tcp(Host from, InetAddress local, String to, int port, int timeoutMs) throws IOException {
+        return tcp(from, new InetSocketAddress(local, 0), to, port, timeoutMs);
     }
 
     /** Opens a TCP connection from {@code local}. A wildcard address or port 0 lets the kernel choose. */
-    static Conversation tcp(Host from, InetSocketAddress local, String to, int port, int patienceMs)
-            throws IOException {
+    static Conversation tcp(Host from, InetSocketAddress local, String to, int port, int timeoutMs) throws IOException {
         SocketChannel channel = from.in(SocketChannel::open);
         try {
             if (!local.getAddress().isAnyLocalAddress() || local.getPort() != 0) {
                 channel.setOption(StandardSocketOptions.SO_REUSEADDR, true);
                 channel.bind(local);
             }
-            channel.socket().connect(new InetSocketAddress(InetAddress.ofLiteral(to), port), patienceMs);
-            channel.socket().setSoTimeout(PATIENCE_MS);
+            channel.socket().connect(new InetSocketAddress(InetAddress.ofLiteral(to), port), timeoutMs);
+            channel.socket().setSoTimeout(TIMEOUT_MS);
             channel.socket().setTcpNoDelay(true);
             return new Tcp(channel);
         } catch (IOException failed) {

@@ -9,7 +9,7 @@ import java.time.Duration;
 /** Sends bulk data both ways at the same time over one TCP connection by socat, and compares every byte. */
 final class Echo {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Path sent;
     private final int megabytes;
@@ -38,7 +38,7 @@ final class Echo {
                         "-c",
                         "set -o pipefail; socat -t 20 - TCP:" + to + ":" + Site.ECHO_PORT + " <" + sent + " | cmp - "
                                 + sent)
-                .end(PATIENCE);
+                .end(TIMEOUT);
         assertThat(end).isEqualTo(new Program.End(0, java.util.List.of(), java.util.List.of()));
     }
 

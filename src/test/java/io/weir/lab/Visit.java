@@ -15,7 +15,7 @@ import java.util.concurrent.FutureTask;
 /** A client's connection to a {@link Tenant} echo server behind an SNI route. */
 record Visit(Socket socket) implements AutoCloseable {
 
-    private static final int PATIENCE_MS = (int) Await.LONG.toMillis();
+    private static final int TIMEOUT_MS = (int) Await.LONG.toMillis();
     private static final int BLOCK = 1 << 16;
 
     /** A ClientHello with the given number of padding bytes before the server name. */
@@ -41,8 +41,8 @@ record Visit(Socket socket) implements AutoCloseable {
             made.bind(new InetSocketAddress(ownPort));
             return made;
         });
-        socket.connect(new InetSocketAddress(vip, port), PATIENCE_MS);
-        socket.setSoTimeout(PATIENCE_MS);
+        socket.connect(new InetSocketAddress(vip, port), TIMEOUT_MS);
+        socket.setSoTimeout(TIMEOUT_MS);
         return new Visit(socket);
     }
 

@@ -36,7 +36,7 @@ class FlowRaceTest {
 
     private static final int PACKETS = 150_000;
     private static final int ROUNDS = Seed.thinned(2000);
-    private static final Duration PATIENCE = Duration.ofMillis(2);
+    private static final Duration TIMEOUT = Duration.ofMillis(2);
 
     /** Each client has a target of its own. */
     private static final Map<Role, Role> TARGETS = Map.of(
@@ -169,10 +169,10 @@ class FlowRaceTest {
 
     /** Sends each frame at the same moment as another thread, provided that both threads get a CPU. */
     private static void sendTogether(DataPath path, List<byte[]> frames, AtomicInteger ready) {
-        long patience = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         for (int i = 0; i < frames.size(); i++) {
             ready.incrementAndGet();
-            while (ready.get() < 2 * (i + 1) && System.nanoTime() - patience < 0) {
+            while (ready.get() < 2 * (i + 1) && System.nanoTime() - deadline < 0) {
                 Thread.onSpinWait();
             }
             path.hand(Hook.XDP, Side.CLIENTS, frames.get(i), 0);

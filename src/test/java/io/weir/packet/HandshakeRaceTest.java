@@ -34,7 +34,7 @@ class HandshakeRaceTest {
      */
     private static final int PORTS = 7;
 
-    private static final Duration PATIENCE = Duration.ofMillis(1);
+    private static final Duration TIMEOUT = Duration.ofMillis(1);
 
     private final long seed = Seed.pick();
 
@@ -88,11 +88,11 @@ class HandshakeRaceTest {
 
     /** Sends each packet at the same moment as the other thread, provided that both threads get a CPU. */
     private static void send(DataPath path, Hook hook, List<Arrival> arrivals, AtomicInteger ready) {
-        long patience = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         for (int i = 0; i < arrivals.size(); i++) {
             Arrival arrival = arrivals.get(i);
             ready.incrementAndGet();
-            while (arrival.together() && ready.get() < 2 * (i + 1) && System.nanoTime() - patience < 0) {
+            while (arrival.together() && ready.get() < 2 * (i + 1) && System.nanoTime() - deadline < 0) {
                 Thread.onSpinWait();
             }
             path.hand(hook, arrival.side(), arrival.frame(), 0);

@@ -23,7 +23,7 @@ class LimitRaceTest extends SurroundedTest {
     private static final int CONNECTIONS = 1000;
     private static final int REPEATS = 200;
     private static final int ONE_A_JIFFY = Setup.HZ;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final AtomicInteger opened = new AtomicInteger();
 
@@ -51,7 +51,7 @@ class LimitRaceTest extends SurroundedTest {
         for (int port = firstPort; opened.get() < CONNECTIONS; port++) {
             Transport.Tcp syn = new Transport.Tcp(port, Role.VIP.port(), Transport.SYN, 1, 0, new byte[0], new byte[0]);
             byte[] frame = Packet.between(Family.V4, Role.CLIENT, Role.VIP, syn).frame();
-            long deadline = System.nanoTime() + PATIENCE.toNanos();
+            long deadline = System.nanoTime() + TIMEOUT.toNanos();
             TestRun once = TestRun.skb(frame, index, index);
             // Let the kernel repeat the run, so that a clock tick can occur while the program is running.
             TestRun often = new TestRun(frame, once.context(), once.room(), REPEATS, once.flags());

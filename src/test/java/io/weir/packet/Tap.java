@@ -53,7 +53,7 @@ final class Tap implements AutoCloseable {
             """);
 
     private static final int MACS = 12;
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final BpfProgram mark;
     private final RingBuffer frames;
@@ -83,7 +83,7 @@ final class Tap implements AutoCloseable {
         long since = System.nanoTime();
         while (!taken.removeIf(frame -> Arrays.equals(frame, marker.packet()))) {
             if (frames.consume(record -> taken.add(frame(record)), Integer.MAX_VALUE) == 0
-                    && System.nanoTime() - since > PATIENCE.toNanos()) {
+                    && System.nanoTime() - since > TIMEOUT.toNanos()) {
                 throw new AssertionError("the marker has not come in");
             }
         }

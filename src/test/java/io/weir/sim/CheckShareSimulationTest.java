@@ -97,7 +97,7 @@ class CheckShareSimulationTest {
                                 "at %d ms%s",
                                 cluster.world().time(), cluster.world().history())
                         .noneMatch(node -> node.exchange().isReady()
-                                && node.exchange().undrawn().isEmpty()
+                                && node.exchange().unsynchronizedPeers().isEmpty()
                                 && node.isHealthy(target));
             }
             cluster.plan().fail(target, false);

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /** A process that runs in a network namespace until this object is closed. */
 public final class BackgroundProcess implements AutoCloseable {
 
-    private static final int PATIENCE_SECONDS = 60;
+    private static final int TIMEOUT_SECONDS = 60;
 
     private final Process process;
     private final List<String> said = new CopyOnWriteArrayList<>();
@@ -101,7 +101,7 @@ public final class BackgroundProcess implements AutoCloseable {
      * Waits for an output line and returns it. Fails with the whole output if the process ends or the line does not come in time.
      */
     public String await(Predicate<String> line) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (true) {
             Optional<String> found = said.stream().filter(line).findFirst();
             if (found.isPresent()) {

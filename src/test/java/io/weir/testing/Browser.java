@@ -19,7 +19,7 @@ public final class Browser implements AutoCloseable {
 
     private static final String FILES = "weir-browser";
     private static final String ELEMENT = "element-6066-11e4-a52e-4f735466cecf";
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final long LOOK_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final Chromedriver driver;
@@ -111,10 +111,10 @@ public final class Browser implements AutoCloseable {
 
     /** Waits until an expression is true. */
     public void await(String what, String expression, Object... arguments) {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (!run("return Boolean(" + expression + ")", arguments).asBoolean()) {
             if (System.nanoTime() > deadline) {
-                throw new AssertionError("waited in vain, " + PATIENCE.toSeconds() + " s, until " + what
+                throw new AssertionError("waited in vain, " + TIMEOUT.toSeconds() + " s, until " + what
                         + "; the page says: " + text("body") + " " + complaints());
             }
             LockSupport.parkNanos(LOOK_EVERY_NANOS);

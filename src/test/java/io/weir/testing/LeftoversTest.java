@@ -15,7 +15,7 @@ class LeftoversTest {
 
     private static final String PREFIX = "weirleft";
     private static final Path FILES = Path.of(System.getProperty("java.io.tmpdir"));
-    private static final long PATIENCE_SECONDS = 30;
+    private static final long TIMEOUT_SECONDS = 30;
 
     @Test
     void resources_of_a_killed_process_are_removed_and_those_of_a_running_process_are_kept() throws Exception {
@@ -31,7 +31,7 @@ class LeftoversTest {
             maker.destroyForcibly().waitFor();
             Leftovers.ofTheDead(PREFIX);
 
-            assertThat(guest.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+            assertThat(guest.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
             assertThat(places(dead)).noneMatch(Files::exists);
             assertThat(places(living)).allMatch(Files::exists);
         } finally {
@@ -57,7 +57,7 @@ class LeftoversTest {
     }
 
     private static void awaitGuest(String name) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (Run.command("ip", "netns", "pids", name + "-host").isBlank()) {
             assertThat(System.nanoTime()).as("waited in vain for the guest").isLessThan(deadline);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));

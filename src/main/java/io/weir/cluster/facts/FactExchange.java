@@ -281,7 +281,7 @@ public final class FactExchange {
         }
     }
 
-    /** Starts to synchronize target state with all peers. This is finished when {@link #undrawn} is empty. */
+    /** Starts to synchronize target state with all peers. This is finished when {@link #unsynchronizedPeers} is empty. */
     public void exchangeWithAll(ClockReading clock) {
         peers.resetSynced();
         sender.askAll(clock);
@@ -373,7 +373,7 @@ public final class FactExchange {
     }
 
     /** Returns the peers that this node has not synchronized with since they joined or {@link #exchangeWithAll} ran. */
-    public Set<NodeId> undrawn() {
+    public Set<NodeId> unsynchronizedPeers() {
         return peers.unsynced();
     }
 

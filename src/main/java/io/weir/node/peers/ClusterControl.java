@@ -76,7 +76,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
     }
 
     private static FactStatus facts(SharedFacts shared) {
-        return new FactStatus(shared.undrawn(), shared.counts());
+        return new FactStatus(shared.unsynchronizedPeers(), shared.counts());
     }
 
     /** Returns the number of flows taken over from peers. */
@@ -110,9 +110,9 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
 
     /** Reads the sync state before the list of live peers, so that a peer that dies in between is left out. */
     private SyncResult syncResult(Set<NodeId> asked) {
-        Set<NodeId> undrawn = service.facts().undrawn();
+        Set<NodeId> unsynchronized = service.facts().unsynchronizedPeers();
         ReplicationStatus flows = service.replication();
-        return SyncResult.of(asked, peers(), peer -> undrawn.contains(peer) || !flows.isInSync(peer));
+        return SyncResult.of(asked, peers(), peer -> unsynchronized.contains(peer) || !flows.isInSync(peer));
     }
 
     private static void await(BooleanSupplier condition, long deadline) {
