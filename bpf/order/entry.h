@@ -56,15 +56,24 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 		same_address(addresses_in(bucket, id)->target, entry->addresses.target));
 }
 
+/* A replica appears younger than its connection, by the time that the report took. An overloaded node is this late. */
+#define MAX_REPORT_DELAY_SECONDS 5
+
 /*
  * Whether a peer's report of FINs and RSTs applies to this node's flow, which has the same addresses and ports. The
- * report does not apply if the peer's connection began more than half a second before this node's flow. The half second
- * allows for the report's delay.
+ * report does not apply if the peer's connection began earlier than this node's flow. Half a second is allowed for the
+ * delay of reports.
+ *
+ * A DSR flow that was taken over gets a wider margin. Its endpoint probes reach only the client, so they may never
+ * detect the close. A wrong match is harmless there, because a closed DSR flow still forwards packets.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)
 {
-	return order->age <= elapsed(flow->created, now) + settings->hz / 2;
+	bool is_inherited_dsr = flow->mode & MODE_DSR && flow->probes & PROBE_INHERITED;
+	__u32 margin = is_inherited_dsr ? MAX_REPORT_DELAY_SECONDS * settings->hz : settings->hz / 2;
+
+	return order->age <= elapsed(flow->created, now) + margin;
 }
 
 #endif

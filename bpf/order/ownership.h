@@ -23,6 +23,18 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 }
 
 /*
+ * Whether a peer reports a DSR connection as open although this node has seen the client close it. This happens if the
+ * peer took over the connection before the report of the FIN arrived. The local flow is then the only record of the
+ * close, so it must stay until the peer has received it. Other modes detect the close by probing the target.
+ */
+static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
+					      const struct flow_entry *entry, const struct settings *settings)
+{
+	return flow->mode & MODE_DSR && flow->flags & (FLOW_FIN_CLIENT | FLOW_RESET) && !entry->flow.flags &&
+	       elapsed(flow->created, entry->flow.seen) <= order->age + MAX_REPORT_DELAY_SECONDS * settings->hz;
+}
+
+/*
  * Decides whether this node or a peer owns a flow that both have. Returns ORDER_KEPT if the local flow wins.
  *
  * For the same connection, the local flow wins if its last packet is more recent than the peer's. It also wins if that
@@ -49,7 +61,7 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 	if (!is_same_connection(id, entry)) {
 		if (elapsed(flow->created, entry->flow.seen) < order->age)
 			return ORDER_KEPT;
-	} else if (idle < order->idle || idle < 2 * settings->hz) {
+	} else if (idle < order->idle || idle < 2 * settings->hz || peer_missed_close(order, flow, entry, settings)) {
 		if (entry->flow.flags && is_peer_current(order, flow, entry->flow.seen, settings))
 			merge_close_flags(id, flow, entry);
 		return ORDER_KEPT;

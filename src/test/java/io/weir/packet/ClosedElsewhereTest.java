@@ -177,6 +177,47 @@ class ClosedElsewhereTest extends SurroundedTest {
         }
     }
 
+    @Test
+    void a_closed_dsr_flow_is_not_replaced_by_a_peers_copy_that_missed_the_close() {
+        for (int close : new int[] {FIN | ACK, RST}) {
+            runReplicating(Family.V4, story -> {
+                takeOverDsrFlow(story);
+                story.path().pass(Hook.XDP, Side.CLIENTS, story.tcp(CLIENT, VIP, close).frame(), 0);
+                story.later(10);
+
+                report(story, dsrFlow(story, PeerFlows.AGE.plusSeconds(8)), 0);
+                assertFlow(story, State.ESTABLISHED, close == RST ? RESET : CLIENT_FIN | TARGET_FIN);
+                assertThat(story.path().shadows().size()).isZero();
+
+                report(story, dsrFlow(story, Duration.ofSeconds(1)), 0); // a new connection from the same port
+                assertThat(story.path().shadows().size()).isEqualTo(1);
+            });
+        }
+    }
+
+    @Test
+    void a_dsr_flow_taken_over_from_a_delayed_replica_accepts_the_peers_report_of_its_close() {
+        runReplicating(Family.V4, story -> {
+            takeOverDsrFlow(story);
+
+            // This report is about an earlier connection from the same port.
+            report(story, dsrFlow(story, PeerFlows.AGE.plusSeconds(60)), CLIENT_FIN | TARGET_FIN);
+            assertFlow(story, State.ESTABLISHED, 0);
+
+            report(story, dsrFlow(story, PeerFlows.AGE.plusSeconds(3)), CLIENT_FIN | TARGET_FIN);
+            assertFlow(story, State.ESTABLISHED, CLIENT_FIN | TARGET_FIN);
+        });
+    }
+
+    private static void takeOverDsrFlow(Story story) {
+        report(story, dsrFlow(story, PeerFlows.AGE), 0);
+        assertThat(story.path().shadows().claim(PEER, _ -> true)).isEqualTo(1);
+    }
+
+    private static FlowRecord dsrFlow(Story story, Duration age) {
+        return DirectWay.ALL.getFirst().of(PeerFlows.aged(peerFlow(story), age), TARGET);
+    }
+
     private static FlowRecord peerFlow(Story story) {
         return PeerFlows.flow(story.family(), CLIENT, VIP, TARGET, TCP);
     }
