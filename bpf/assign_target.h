@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Assigns a target to a new flow. The flow gets the selected target, or an alternative if that target cannot answer the
- * client.
+ * Assigns a target to a new flow. Normally this is the target that the balancing algorithm selects. In NAT mode without
+ * hairpin, replies from a target on the client's own host would bypass the data path. The flow then gets another
+ * target.
  */
 #ifndef WEIR_ASSIGN_TARGET_H
 #define WEIR_ASSIGN_TARGET_H
@@ -10,11 +11,14 @@
 #include "unconfirmed.h"
 
 /*
- * How many Maglev slots are searched for another target. The search nearly always finds a target that owns 10 % of the
- * slots. It finds a target that owns 1 % in 7 of 10 cases.
+ * How many Maglev slots are searched for an alternative to the selected target. An alternative that owns 10 % of all
+ * slots is nearly always found. An alternative that owns 1 % is found in 7 of 10 cases.
  */
 #define OTHER_SLOTS 128
-/* If the slots yield no target, this many group members are tried. No host has this many targets in one group. */
+/*
+ * How many of the group's targets are tried if the Maglev slots yield none. The search only skips targets on the
+ * client's own host, and no host has this many targets in one group.
+ */
 #define OTHER_MEMBERS 16
 
 #define NO_TARGET -1
@@ -36,7 +40,10 @@ __noinline int nth_other_target(struct choice *choice, __u32 n)
 				  nth_member(choice->slice.offset, choice->slice.size, n);
 }
 
-/* This function is global, so that the verifier checks it once and not for each iteration of the caller's loop. */
+/*
+ * Whether the target can answer this client. The function is global, so the verifier checks it only once instead of
+ * once per iteration of the caller's loop.
+ */
 __noinline bool target_can_answer(struct scratch *scratch, __u32 index)
 {
 	const struct target *target = target_at(index);
@@ -45,8 +52,9 @@ __noinline bool target_can_answer(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Selects another target when the hash has selected the client's own host. It takes the next target in the Maglev
- * table, so that all nodes agree. If the client's host fills nearly all slots, the group's members are tried in order.
+ * Selects another target when the hash has selected a target on the client's own host. The search continues with the
+ * next slots of the Maglev table, so that all nodes choose the same alternative. If those slots also belong to the
+ * client's host, the group's targets are tried in order.
  */
 __noinline int select_other_than_client(struct scratch *scratch)
 {

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The packet pipeline, for both directions, both address families and all hooks. A request is a client's packet, and a
- * reply is a target's.
+ * The packet pipeline, for both directions, both address families and all hooks. A request is a packet from a client,
+ * and a reply is a packet from a target.
  *
- * A flow is half open until its client has shown that its address is not forged, and confirmed from then on. Only
- * half-open flows are evicted. A shadow is the replicated copy of a flow that another node of the cluster (a peer)
- * owns. flow/state.h lists all states.
+ * A flow is half open until its client has shown that its address is not forged, for example by completing the TCP
+ * handshake. From then on, the flow is confirmed. Only half-open flows are evicted. A shadow is a replica of a flow
+ * that another node of the cluster (a peer) owns. flow/state.h lists all states.
  *
- * Each step works on the per-CPU scratch memory and returns the next step, so a packet skips the steps that it does
- * not need. The steps are called from here and not from each other, so that each can use the whole BPF stack.
+ * Each step works on the per-CPU scratch memory and returns the next step, so a packet skips the steps that it does not
+ * need. Nested calls share the BPF stack limit. The steps therefore never call each other, and only this file calls
+ * them.
  */
 #ifndef WEIR_BALANCE_H
 #define WEIR_BALANCE_H
@@ -20,7 +21,7 @@
 /* Runs the steps that find a packet's flow or, if it has none, its listener. */
 static __always_inline enum step find_flow(hook_context *context, struct scratch *scratch, bool egress)
 {
-	/* A packet of a confirmed flow gets that flow's target, regardless of the current configuration. */
+	/* A confirmed flow (its handshake is complete) keeps its target, even if the configuration has changed. */
 	enum step step = find_confirmed(context, scratch);
 
 	if (step == STEP_TRACK_CONFIRMED_REQUEST && !egress)

@@ -18,8 +18,9 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 }
 
 /*
- * Whether the packet must be left to TC. That is necessary if the packet could change its flow's state and the NIC may
- * have stripped its VLAN tag. XDP needs the tag to identify the packet's interface, and TC still sees the tag.
+ * Whether XDP must leave the packet to TC because of a possible VLAN tag. A packet may change its flow's state only if
+ * its interface is known, and the VLAN tag identifies that interface. A NIC that strips VLAN tags hides them from XDP,
+ * but TC still sees them.
  */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
@@ -34,8 +35,9 @@ static __always_inline void wake_if_silent(const struct scratch *scratch, const 
 }
 
 /*
- * Refreshes flow->seen for a packet without SYN, FIN or RST, at most once a second. Also clears FLOW_RESET, because
- * traffic a second after an RST means that the RST was forged or that a new connection has begun.
+ * Updates flow->seen, the time of the last activity, for a packet without SYN, FIN or RST. The update happens at most
+ * once a second, and also clears FLOW_RESET. If traffic still flows a second after an RST, then either the RST was
+ * forged or a new connection has begun.
  */
 static __always_inline void track_data(const struct scratch *scratch, struct flow *flow,
 				       const struct settings *settings)
@@ -67,8 +69,8 @@ static __always_inline void track_close(hook_context *context, const struct scra
 }
 
 /*
- * Whether this flow was reset and must not be reused for the client's next connection. That connection needs a new
- * target selection, so that round robin, connection limits and retries apply to it.
+ * Whether a new connection from the same client port must select its own target instead of reusing this flow, which was
+ * reset. Round robin, connection limits and retries apply only to a connection that selects a target.
  */
 static __always_inline bool needs_new_selection(const struct flow *flow, const struct service *service)
 {
@@ -95,10 +97,11 @@ static __always_inline bool syn_opens_second_flow(struct packet *packet, const s
 }
 
 /*
- * Handles a SYN that matches a confirmed flow. If the target has closed the flow, the SYN starts a new flow. Otherwise
- * the SYN may be forged, so it must neither end the flow nor change the flow's target. The SYN is forwarded to that
- * target if the target still accepts connections. If not, the SYN opens a second, half-open flow, which replaces the
- * old flow only when its handshake is complete; see yield_to_newer_flow().
+ * Handles a SYN that matches a confirmed flow. If the target has closed the flow, the SYN starts a new flow.
+ *
+ * Otherwise the old connection may be alive and the SYN may be forged. So the SYN must not end the flow or change its
+ * target. If that target still accepts new connections, the SYN is forwarded to it. If not, the SYN opens a second,
+ * half-open flow. The second flow replaces the old one only after its handshake; see yield_to_newer_flow().
  */
 static __always_inline enum step track_syn(struct scratch *scratch, struct flow *flow)
 {
@@ -126,8 +129,9 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 }
 
 /*
- * Whether a client's packet belongs to a newer connection from the same port rather than to the confirmed flow. Ends
- * the old flow if the packet completes the newer handshake. Clears FLOW_REOPENING if the newer flow is gone.
+ * Whether a client's packet belongs to a newer connection from the same client port, and not to the confirmed flow. If
+ * the packet completes the newer connection's handshake, the confirmed flow ends. If the newer connection's half-open
+ * flow no longer exists, the confirmed flow's flag FLOW_REOPENING is cleared.
  */
 __noinline bool yield_to_newer_flow(hook_context *context, struct scratch *scratch)
 {
@@ -163,9 +167,10 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether a peer has already balanced this DSR packet to the server on this host. If so, the matching local flow is
- * stale, because this node no longer has the VIP. That flow must not forward the packet again. A SYN ends the stale
- * flow. Without a SYN, the peer takes the flow over once the flow is idle on this node.
+ * Whether a peer node has already balanced this DSR packet, and has chosen the server that runs on this host. In that
+ * case the VIP has moved to the peer. This node's flow is then stale, and must not forward the packet a second time. A
+ * SYN ends the stale flow at once. Other packets leave it in place, and the peer takes the flow over once it is idle on
+ * this node.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -188,7 +193,10 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 	if (!flow || !settings)
 		return STEP_DEFER;
 	packet = &scratch->packet;
-	/* An RST that answers a SYN challenge is not meant for the target. */
+	/*
+	 * The client's RST may answer a challenge ACK that Weir sent (flow/syn_challenge.h). Do not forward such an RST
+	 * to the target.
+	 */
 	if (packet->tcp_flags & TCP_RST && mode_accepts_proof(context, &scratch->packet))
 		return refuse(scratch, REASON_SYN_CHALLENGED);
 	if (yields_to_own_server(context, scratch))
@@ -202,7 +210,7 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 		return track_syn(scratch, flow);
 	if (mode_confirmed_needs_probe(context, &scratch->packet, flow))
 		return STEP_GUARD_PROBE;
-	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST))) /* a SYN or an RST may be forged, so neither ends FLOW_SILENT */
+	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST))) /* a SYN or RST may be forged, so an idle flow stays idle */
 		wake_if_silent(scratch, flow);
 	if (packet->tcp_flags & (TCP_FIN | TCP_RST))
 		track_close(context, scratch, flow, DIRECTION_FORWARD, settings);
@@ -212,9 +220,11 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 }
 
 /*
- * Whether a reply belongs to a newer, half-open flow from the same client port to the same target. Once the target has
- * closed the old flow, every reply belongs to the newer one. Before that, only a SYN-ACK or an RST does, because the
- * new SYN may have been forged and the old connection may still be alive.
+ * Whether a reply belongs to a newer, half-open flow instead of this confirmed flow. Both flows exist when a client
+ * reuses its port for a new connection to the same target.
+ *
+ * If the target has closed the old flow, every reply belongs to the newer flow. Otherwise the old connection may still
+ * be alive, because the client's new SYN may have been forged. Then only a SYN-ACK or an RST belongs to the newer flow.
  */
 static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch, const struct flow *flow)
 {
@@ -230,9 +240,11 @@ static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch,
 }
 
 /*
- * Handles a target's SYN-ACK on a confirmed flow. If the SYN-ACK answers a SYN that bypassed the VIP (flow/direct.h),
- * the flow ends. Otherwise a closing flow is restarted, because the target has accepted a new connection. An
- * established flow is not changed, because the SYN-ACK may be a retransmission.
+ * Handles a target's SYN-ACK on a confirmed flow. There are three cases:
+ *
+ * - The client has connected to the target's own address and not to the VIP (flow/direct.h). The flow ends.
+ * - The flow is closing. It is restarted, because the target has accepted a new connection.
+ * - The flow is established. It is not changed, because the SYN-ACK may be a retransmission.
  */
 static __always_inline enum step track_syn_ack(hook_context *context, struct scratch *scratch, const struct flow *flow)
 {
@@ -242,16 +254,21 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		confirmed_change(scratch, ON_END, 0);
 		return without_confirmed_flow(scratch);
 	}
-	/* Restart a closing flow, unless its mode gives each new connection a separate flow (mode_reopens()). */
+	/*
+	 * Reuse the closing flow for the new connection. Some forwarding modes need a separate flow for each
+	 * connection, and are excluded; see mode_reopens().
+	 */
 	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_reopens(flow, NULL))
 		confirmed_change(scratch, ON_RESTART, 0);
 	return STEP_TRANSLATE;
 }
 
 /*
- * Checks a reply on a flow with a PROXY header; see mode/proxy_guard.h. A SYN-ACK usually means that the target has
- * forgotten the connection, but it may also be a late duplicate. So a SYN-ACK only sets FLOW_RESET, which a later
- * packet from the target can clear. An RST from the target is final.
+ * Checks a target's reply on a flow that uses the PROXY protocol; see mode/proxy_guard.h.
+ *
+ * A SYN-ACK on this confirmed flow usually means that the target has lost the connection. But the SYN-ACK may also be a
+ * late duplicate. So it only marks the flow as reset (FLOW_RESET), and a later packet from the target can clear that
+ * mark. An RST from the target closes the flow for good.
  */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of balance() for TCP connections that were ended by an operator or by :on-unhealthy :reset.
+ * The steps of balance() for deleted flows. A flow is deleted when an operator or :on-unhealthy :reset ends its TCP
+ * connection.
  *
- * An RST needs exact sequence numbers, which the flow record does not store. But any segment contains the sequence
- * numbers of both directions, and the node sends endpoint probes (flow/probe.h) to provoke one. So a segment of a
- * deleted flow is refused, and output/reject.h turns it into two RSTs: one goes back to the sender, and the other
- * enters balance() again and is forwarded to the other endpoint.
+ * Both endpoints must be sent an RST. An RST needs exact sequence numbers, which the flow record does not store. But
+ * any segment of the connection contains the sequence numbers of both directions. To make the endpoints send a segment,
+ * the node sends them keepalive probes (flow/probe.h).
+ *
+ * When a segment of a deleted flow arrives, output/reject.h turns it into two RSTs. One goes back to the sender. The
+ * other enters balance() again and is forwarded to the other endpoint.
  */
 #ifndef WEIR_DELETED_H
 #define WEIR_DELETED_H
@@ -15,16 +18,19 @@
 #include "output/next_hop.h"
 
 /*
- * A target's packets match a deleted flow for this long, which leaves time for the answers to all keepalive probes.
- * Later packets may belong to an untracked connection that the client has opened directly to the target.
+ * How long a target's packets still match a deleted flow. This is long enough for the target to answer all keepalive
+ * probes, whose answers are turned into RSTs. Later packets may belong to an untracked connection that the client has
+ * opened directly to the target.
  */
 #define DELETED_REPLY_SECONDS 20
 
 /*
- * Whether a reply must pass unchanged although it matches a deleted flow. Normally such a reply is answered with an
- * RST. At egress, most replies pass unchanged, for two reasons. First, the egress hook cannot answer packets. Second,
- * the reply may come from a local server and belong to a new connection: a peer may have forwarded that connection from
- * the same client port.
+ * Whether a target's packet must pass unchanged although it matches a deleted flow. Normally the packet is answered
+ * with an RST.
+ *
+ * At TC egress, most matching packets pass unchanged, for two reasons. First, the egress hook cannot answer packets.
+ * Second, the packet may come from a server on this host and belong to a new connection. That happens if another node
+ * has forwarded a new connection with the same client address and port to that server.
  */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)
@@ -86,7 +92,10 @@ __noinline enum step track_deleted(hook_context *context, struct scratch *scratc
 	mode_rewrite_entry(scratch, scratch->entry.direction);
 	if (hook_is_egress(&scratch->packet))
 		return STEP_TRANSLATE;
-	/* Do not use the target's cached hop, because the flow's target index may have been reused for another target. */
+	/*
+	 * Look up the next hop instead of using the one cached for the flow's target index. That index may now belong
+	 * to another target.
+	 */
 	hop_lookup(context, scratch);
 	hop_leave_room(&scratch->rewrite);
 	return must_defer_to_tc(&scratch->packet, &scratch->rewrite.hop) ? STEP_DEFER : STEP_TRANSLATE;

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Handles nodes that are themselves the server or the client of a connection that a peer forwards. Such a node has a
- * shadow of the connection, and the packets of its own socket match that shadow. These packets do not indicate a
- * failover, so they must not make the node take the connection over.
+ * shadow (a replica of the peer's flow), and the packets of the node's own socket match that shadow. Normally a packet
+ * that matches a shadow indicates a failover. These packets do not, so they must not make the node take the connection
+ * over.
  *
- * After the VIP has moved, a NAT flow may have its server on one node and its VIP on the other. Then the node with
- * the VIP translates the requests, and the server's node translates the replies.
+ * After the VIP has moved, a NAT flow may have its server on one node and its VIP on another. Then the node with the
+ * VIP translates the requests, and the server's node translates the replies.
  *
- * The kernel's routing table is asked whether this host has the VIP, because the VIP can move while the node's
- * process is not running.
+ * This code asks the kernel's routing table whether this host has the VIP. A map could be out of date, because the VIP
+ * can move while the node's process is not running.
  */
 #ifndef WEIR_ENDPOINT_H
 #define WEIR_ENDPOINT_H
@@ -23,9 +24,9 @@ __noinline bool is_from_own_address(struct packet *packet)
 }
 
 /*
- * Whether a packet at egress is a local server's reply on a full-NAT flow. Such a reply is not translated at egress. It
- * is translated when it arrives at the node that has the flow's source address: either at a peer, or at this host's
- * loopback interface. scratch->rewrite must be filled in.
+ * Whether a packet at egress is a local server's reply on a full-NAT flow. The reply is addressed to the flow's source
+ * NAT address, and is translated only when it arrives at the node that has that address. That node is a peer, or this
+ * host (by its loopback interface). The caller must have filled in scratch->rewrite.
  */
 static __always_inline bool is_own_full_nat_reply(struct scratch *scratch)
 {
@@ -63,9 +64,12 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether a local server's reply must leave this host untranslated, because the peer with the VIP will translate it.
- * That applies to the replicated flows of a NAT listener, because its servers use that peer as their gateway. It does
- * not apply if a full-NAT listener has given the flow plain NAT, because the reply then passes through no other node.
+ * Whether a local server's reply must pass egress untranslated, because it is translated where it arrives.
+ *
+ * Besides full-NAT replies, this applies to a NAT listener's flows that were replicated from the peer with the VIP. The
+ * servers use that peer as their gateway, so the reply will pass through it. A full-NAT listener's flows that use plain
+ * NAT are excluded, because their replies pass through no other node.
+ *
  * The scratch memory must hold the reply's flow and rewrite.
  */
 static __always_inline bool is_translated_elsewhere(hook_context *context, struct scratch *scratch)
@@ -79,10 +83,13 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 }
 
 /*
- * Whether a client's DSR packet must go to the server on this host instead of being balanced. There are two cases. In
- * the first, the frame's source MAC belongs to another server of the VIP. That server has the VIP as a local address,
- * so it sends such a packet only after it has balanced the packet. In the second, a local client uses the VIP as its
- * source address. A reply from any other server could not reach that client.
+ * Whether a client's DSR packet must go to the server on this host instead of being balanced. There are two cases:
+ *
+ * 1. The frame's source MAC belongs to another server of the VIP. That server has the VIP as a local address, so it
+ * would keep an unbalanced packet for itself. It must therefore have balanced this packet already.
+ *
+ * 2. A client on this host uses the VIP as its source address. Every other server also has the VIP as a local address,
+ * so its replies would never reach that client.
  */
 __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 {
@@ -99,7 +106,10 @@ __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 	return bpf_map_lookup_elem(&server_macs, &key);
 }
 
-/* Whether a DSR packet without a flow must go to the server on this host. service is the packet's listener, or NULL. */
+/*
+ * Whether a DSR packet that has no flow must go to the server on this host instead of being balanced. The parameter
+ * "service" is the packet's listener, or NULL.
+ */
 static __always_inline bool bypasses_listener(hook_context *context, struct packet *packet,
 					      const struct service *service)
 {

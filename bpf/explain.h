@@ -139,8 +139,8 @@ __noinline bool assign_unless_in_conflict(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Predicts the target that reselect_target() would choose instead of the selected one. Another target is needed if the
- * selected target already has a connection from the same client port through another listener.
+ * Checks whether the selected target conflicts, for example because the same client port is already connected to it
+ * through another listener. If so, predicts the target that reselect_target() would choose instead.
  */
 __noinline enum reason explain_conflict(struct scratch *scratch)
 {
@@ -174,9 +174,7 @@ static __always_inline enum reason explain_new(hook_context *context, struct scr
 	return reason ?: mode_finds_source(scratch) ? REASON_NONE : REASON_NO_SOURCE_PORT;
 }
 
-/*
- * Whether the flow in scratch->entry has ended. A UDP flow also counts as ended if its target may no longer serve it.
- */
+/* Whether the flow in scratch->entry has ended. A UDP flow ends when its target is no longer eligible for traffic. */
 __noinline bool explain_is_over(struct scratch *scratch)
 {
 	const struct flow *flow = scratch ? &scratch->entry.flow : NULL;

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP fast path for TCP handshakes. It handles the SYN, the SYN-ACK and the ACK, provided that the client's address
- * and port have no other record and that neither a rate limit nor :hash-seed is set. It gives the same result as the
- * general path, balance(), but makes no function calls and takes only one lock per packet. A function that returns
- * SLOW_PATH has had no side effects, so balance() can process the packet from the start.
+ * The XDP fast path for the SYN, the SYN-ACK and the ACK of a TCP handshake. It gives the same result as the slow path,
+ * balance(), but makes no function calls and takes only one lock per packet.
+ *
+ * The fast path is not used if a rate limit or :hash-seed is set. Nor is it used if the flow table has another record
+ * for the client's address and port. A function that returns SLOW_PATH has had no side effects, so balance() can
+ * process the packet from the start.
  */
 #ifndef WEIR_FAST_HANDSHAKE_H
 #define WEIR_FAST_HANDSHAKE_H
@@ -23,8 +25,8 @@ static __always_inline bool parse_handshake(hook_context *context, struct packet
 	    is_special_in(settings, packet->interface) || !parse_plain(context, packet))
 		return false;
 	/*
-	 * A packet to a listener could also be a reply if its source port is a target's port. Leave such a packet to
-	 * balance(), which looks up both directions.
+	 * A packet that is addressed to a listener is ambiguous if its source port is one that a target uses: it may be
+	 * a client's request or a target's reply. Leave it to balance(), which checks both.
 	 */
 	return direction == DIRECTION_REPLY || !from_target_port(&packet->key);
 }
@@ -184,8 +186,8 @@ __noinline int forward_syn_ack(hook_context *context, struct flow_entry *entry)
 	entry->flow.acknowledgment = bpf_ntohl(tcp->seq) + 1;
 	counters = counters_of(entry->flow.target);
 	/*
-	 * Reverse path check: the SYN-ACK must arrive on the interface of the target's cached hop. balance() decides all other
-	 * cases.
+	 * Reverse path check: the SYN-ACK must arrive on the interface that leads to the target, according to the
+	 * cached next hop. If it does not, or the cache is stale, balance() decides.
 	 */
 	if (!counters || !hop_is_current(&counters->hop, settings) || counters->hop.interface != packet.interface)
 		return SLOW_PATH;
@@ -220,11 +222,11 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 	entry_confirm(entry, flow_next(read.word, ON_CONFIRM, 0));
 	if (!counters || !write_if_unchanged(&read, entry))
 		return SLOW_PATH;
-	count_half_open(entry->flow.target, -1); /* in the slow path, record_store() updates this count */
+	count_half_open(entry->flow.target, -1); /* the slow path decrements this count in record_store() */
 	counters->handshakes++;
 	account_confirmed(entry, false, handshake_us, settings);
 	if (settings->flags & SETTINGS_TOTALS) {
-		/* Allocate the flow's element in the map "totals" now, as confirm_by_packet() does. */
+		/* The flush creates the flow's element in the map "totals". The slow path does the same. */
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);
 		totals_count(entry->id, &read.bucket->flows[way_of(entry->id)], DIRECTION_FORWARD, packet.bytes);
 	}

@@ -49,14 +49,17 @@ static __always_inline bool find_established(struct established *found, const st
 	found->flow = flow_find_established(&entry.home, &key, direction, packet->family, &found->id);
 	if (!found->flow || packet->family == FAMILY_V4)
 		return found->flow;
-	/* The record holds only a 32-bit XOR of each IPv6 address, so compare the full addresses too. */
+	/* For IPv6, the flow record holds each address XOR-folded to 32 bits. Compare the full addresses too. */
 	addresses = (const void *)(found->flow + 1);
 	return same_address(addresses->client, entry.addresses.client) &&
 	       (forward ? same_address(addresses->vip, entry.addresses.vip) :
 			  same_address(addresses->target, entry.addresses.target));
 }
 
-/* Like find_established(), for a reply to a full-NAT source address. Finds the flow in the index of source ports. */
+/*
+ * Like find_established(), but for a target's reply in full NAT mode. The reply is addressed to the source port that
+ * Weir chose for the flow, so the flow is looked up by that port.
+ */
 static __always_inline bool find_established_by_port(struct established *found, const struct packet *packet,
 						     const struct settings *settings)
 {
@@ -81,8 +84,9 @@ static __always_inline bool find_established_by_port(struct established *found, 
 }
 
 /*
- * Whether the checksum covers only the pseudo header, because the sender has offloaded it (CHECKSUM_PARTIAL). One
- * complete checksum in 65,536 gives a false positive, which merely sends that packet to the slower TC path.
+ * Whether the checksum covers only the pseudo header, because the sender has offloaded it (CHECKSUM_PARTIAL). One in
+ * 65,536 complete checksums equals the pseudo header's checksum by chance. That is harmless: the packet only takes the
+ * slower TC path.
  */
 static __always_inline bool has_partial_checksum(hook_context *context, const struct packet *packet)
 {
@@ -92,8 +96,9 @@ static __always_inline bool has_partial_checksum(hook_context *context, const st
 }
 
 /*
- * Returns the cached next hop for a flow's packet, or NULL if the slow path must first look up the hop or check the
- * target. A reply's hop is copied to to_client.
+ * Returns the cached next hop for a flow's packet. For a reply, the hop is copied to *to_client. Returns NULL if the
+ * packet needs the slow path, either to look up the hop or to check that a UDP flow's target may still serve the flow.
+ * That check is due once a second.
  */
 static __always_inline const struct hop *cached_hop(union hop_words *to_client, const struct established *found,
 						    const struct target_counters *counters, enum direction direction,
@@ -204,7 +209,10 @@ static __always_inline int forward_established(hook_context *context, const stru
 	return forward_found(context, packet, &found, direction, MODE_NAT, settings);
 }
 
-/* Returns a verdict or an enum fast_result. Packets that XDP cannot handle, and those that are not ours, are passed to TC at once. */
+/*
+ * Runs the fast path, and returns a verdict or an enum fast_result. Returns XDP_PASS at once if XDP cannot handle the
+ * packet or the packet is not for Weir. The packet then continues to the TC hook.
+ */
 static __always_inline int fast_path(hook_context *context, enum family family, bool may_be_partial,
 				     const struct settings *settings)
 {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The step of balance() that finds a packet's confirmed flow. */
+/*
+ * The step of balance() that looks up a packet's confirmed flow. A TCP flow is confirmed once its handshake is
+ * complete.
+ */
 #ifndef WEIR_FIND_CONFIRMED_H
 #define WEIR_FIND_CONFIRMED_H
 
@@ -48,7 +51,7 @@ __noinline bool confirmed_read(struct scratch *scratch, __u32 id, enum direction
 	       flow_is_unchanged(flow, word, rewrite_dependency(&scratch->rewrite));
 }
 
-/* Returns the next step for a packet that has no confirmed flow, or whose flow has just been ended. */
+/* Returns the next step for a packet without a confirmed flow. This includes a packet whose flow was just ended. */
 static __always_inline enum step without_confirmed_flow(struct scratch *scratch)
 {
 	scratch->id = NO_FLOW;

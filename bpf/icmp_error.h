@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Translates ICMP errors about flows, so that path MTU discovery and "unreachable" messages work. An error quotes a
- * packet that was translated here. Swapping the quote's source and destination gives the flow's key for the opposite
- * direction, and the error is rewritten like a packet in that direction. An error never changes its flow's state. With
- * direct server return, the error is forwarded to the target unchanged.
+ * Translates ICMP errors about flows, so that path MTU discovery and "unreachable" messages work.
+ *
+ * An ICMP error contains ("quotes") the start of the packet that caused it, and travels in the opposite direction. For
+ * example, an error about a client's packet travels like a reply. So the flow is looked up with the quote's source and
+ * destination swapped, and the error is rewritten like a reply.
+ *
+ * An error never changes its flow's state. With direct server return, the error is forwarded to the target unchanged.
  */
 #ifndef WEIR_ICMP_ERROR_H
 #define WEIR_ICMP_ERROR_H
@@ -40,8 +43,8 @@ static __always_inline bool is_too_big(const struct icmp_header *icmp, __u8 fami
 }
 
 /*
- * Whether the quoted packet may be one of Weir's tunnel packets: IP in IP, or UDP without a checksum. The host's other
- * datagrams always have a checksum.
+ * Whether the packet quoted in an ICMP error may be one of Weir's tunnel packets. Those are IP in IP, or UDP with a
+ * zero checksum. All other UDP datagrams from this host have a checksum.
  */
 static __always_inline bool quotes_tunnel(hook_context *context, const struct quote *quote)
 {
@@ -52,9 +55,10 @@ static __always_inline bool quotes_tunnel(hook_context *context, const struct qu
 }
 
 /*
- * Makes the kernel learn a tunnel's path MTU from an ICMP "too big" error. The kernel ignores such errors for a
- * protocol that has no socket or device, but accepts them for echo replies. So the quoted packet is rewritten to look
- * like an echo reply. Later route lookups return the new MTU, which is then reported to clients.
+ * Makes the kernel learn a tunnel's path MTU from an ICMP "too big" error. The kernel would ignore the error, because
+ * it has no socket or tunnel device for the quoted packet. But it does accept errors about ICMP echo replies, so the
+ * quoted packet is rewritten to look like one. Later route lookups return the new MTU, which is then reported to
+ * clients.
  */
 __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, struct quote *quote)
 {

@@ -115,10 +115,13 @@ static __always_inline bool may_move(const struct packet *packet, const struct f
 }
 
 /*
- * Handles a retransmitted SYN or a further datagram of a half-open flow. "chosen" is the target for a new flow. The
- * flow moves to another target if its target accepts no more connections. It also moves if the client's port already
- * has a connection to the target, either through another VIP or directly. A direct connection may have ended by now, so
- * in that case the flow keeps its target if there is no alternative.
+ * Handles a retransmitted SYN or a further datagram of a half-open flow. "chosen" is the target that a new flow would
+ * get. The flow moves to another target in these cases:
+ * - Its target accepts no more connections.
+ * - A retry is due, because its target has refused the SYN or has not answered.
+ * - The same client port is already connected to its target through another VIP.
+ * - The same client port is connected to its target directly, bypassing the VIP. That connection may have ended by now,
+ *   so the flow keeps its target if no other target is usable.
  */
 __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 {
@@ -165,9 +168,11 @@ static __always_inline enum step refuse_opening(struct scratch *scratch, enum re
 }
 
 /*
- * Opens the flow whose key is in scratch->entry. The client port may already have a confirmed flow to the same target
- * through another VIP, and that flow would get the new flow's replies. This conflict is checked only when the first
- * packet is retransmitted or the flow is confirmed, which saves a lookup per SYN during a flood.
+ * Opens the flow whose key is in scratch->entry.
+ *
+ * The same client address and port may already have a confirmed flow to the same target through another VIP. Replies
+ * would then match both flows, and the older flow would get them. To save a lookup per SYN during a flood, this
+ * conflict is not checked for the first packet. It is checked on a retransmission and when the flow is confirmed.
  */
 __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 {
@@ -246,7 +251,7 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 	return false;
 }
 
-/* Stops retrying: the flow keeps its target, and the next refusal is forwarded to the client. */
+/* Stops trying other targets after a refused SYN. If the current target refuses again, the client gets the refusal. */
 static __always_inline void end_retries(struct flow_entry *entry)
 {
 	if (!(entry->flow.answered & ANSWERED_REFUSED))
@@ -267,8 +272,8 @@ static __always_inline void count_retry(__u32 target, bool was_silent)
 }
 
 /*
- * Reopens the flow with another target. If no other target is usable, the result depends on scratch->reason. The packet
- * is refused if that field is set. Otherwise the flow keeps its target.
+ * Reopens the flow with another target. The caller sets scratch->reason to say what happens if no other target is
+ * usable. With REASON_NONE, the flow keeps its target. With any other reason, the packet is refused.
  */
 __noinline enum step reselect_target(hook_context *context, struct scratch *scratch)
 {
@@ -327,7 +332,10 @@ __noinline enum step take_port(hook_context *context, struct scratch *scratch)
 								  refuse(scratch, REASON_NO_ROOM);
 }
 
-/* Reports that a SYN or first datagram was refused. A retransmitted SYN is recognized by its sequence number. */
+/*
+ * Reports that a SYN or first datagram was refused. The SYN's sequence number is passed along, so that retransmissions
+ * of the same SYN can be recognized.
+ */
 __noinline int report_refused_opening(hook_context *context, struct scratch *scratch)
 {
 	const struct tcphdr *tcp;

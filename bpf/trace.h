@@ -84,7 +84,7 @@ __noinline bool trace_find_listener(struct scratch *scratch)
 
 /*
  * Fills in the trace's endpoints for the parsed packet. Returns false if the packet belongs to no flow or listener. At
- * egress only replies match, because clients' packets were already traced at ingress.
+ * egress, it also returns false for packets from clients, because those were already traced at ingress.
  */
 static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 {
@@ -98,8 +98,8 @@ static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 }
 
 /*
- * Whether the traced connection matches the trace filter. A new connection has no target until its packet has been
- * handled. Until then, the filter's target is ignored for that connection.
+ * Whether the traced connection matches the trace filter. A new connection gets its target only when the data path
+ * handles its first packet. While is_handled is false, it therefore matches any target in the filter.
  */
 __noinline bool trace_matches(bool is_handled)
 {
@@ -122,8 +122,9 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Whether a reason's counter has changed since the last call. If so, the reason is stored in the trace. The traced
- * packet's reason is found by comparing counters, so that untraced packets run no extra code.
+ * Checks whether the counter of this verdict reason has changed since the last call, and if so stores the reason in the
+ * trace. Comparing the counters before and after a packet reveals that packet's reason. This way, the code that counts
+ * reasons needs no tracing logic, which would slow down untraced packets.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {

@@ -3,9 +3,11 @@
  * The steps of balance() for packets of half-open flows and of shadows, which are the replicas of peers' flows. The
  * steps find the flow, track its handshake, and confirm it. The flow is in scratch->entry.
  *
- * A shadow becomes a local flow when its first packet arrives at this node, so failover need not wait until the peer is
- * declared dead. A SYN never matches a shadow, and neither do the later packets of a connection that such a SYN has
- * opened here. So a forged SYN has no effect on a peer's flow.
+ * This node takes over a shadow as soon as a packet of that flow arrives here. So failover need not wait until the peer
+ * is declared dead.
+ *
+ * A SYN with the same addresses and ports as a shadow opens a separate half-open flow. The later packets of the new
+ * connection also go to that half-open flow. So a forged SYN has no effect on a peer's flow.
  */
 #ifndef WEIR_UNCONFIRMED_H
 #define WEIR_UNCONFIRMED_H
@@ -32,8 +34,9 @@ static __always_inline struct flow_entry *packet_key(struct scratch *scratch, en
 }
 
 /*
- * Whether a target's packet belongs to a direct connection, which the client has opened without the VIP. Such a packet
- * does not answer the flow's SYN. The flow is then marked, so that a retransmitted SYN goes to another target.
+ * Whether a target's packet matches this half-open flow, but belongs to a direct connection. The client has opened such
+ * a connection from the same port to the target's own address, bypassing the VIP. If so, the flow is marked, so that
+ * its retransmitted SYN goes to another target.
  */
 static __always_inline bool collides_with_direct(hook_context *context, struct packet *packet, struct flow_entry *entry)
 {
@@ -57,8 +60,8 @@ static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 }
 
 /*
- * Whether a reply may belong to a flow that an upgrade has not yet copied from the previous data path. Such a reply
- * must not reach the kernel, which would answer it with an RST.
+ * Whether a reply may belong to a flow that is missing only because an upgrade is still copying the old flow table.
+ * Such a reply must not reach the kernel, which has no socket for it and would answer with an RST.
  */
 static __always_inline bool may_await_upgrade(const struct packet *packet, const struct settings *settings)
 {
@@ -95,8 +98,9 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 }
 
 /*
- * Whether a client's packet belongs to this half-open flow rather than to an earlier flow with the same key. Always
- * false if the half-open flow was adopted mid-stream, because its target is then only a guess based on the hash.
+ * Whether a client's packet belongs to this half-open flow rather than to a peer's flow with the same key. The peer's
+ * flow always wins over a flow that was adopted mid-stream, because an adopted flow's target is only a guess from the
+ * hash.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)
@@ -238,9 +242,9 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 }
 
 /*
- * Marks a flow after one of its replies has failed the reverse path check. The flow stays half open, but gets the
- * timeout of an established flow. An attacker gains nothing by forging such a reply, because the flow can still be
- * evicted like any other half-open flow.
+ * Marks a flow whose reply has failed the reverse path check: the reply did not arrive on the interface that leads to
+ * the target. The reply may be forged, so the flow stays half open. The flow does get the longer timeout of an
+ * established flow. An attacker cannot use this to fill the table, because half-open flows can always be evicted.
  */
 static __always_inline void note_unproven_reply(const struct packet *packet, struct flow_entry *entry)
 {
@@ -266,12 +270,15 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	route_to_client(context, scratch, &entry->flow, flow_word(&entry->flow), settings);
 	if (must_defer_to_tc(packet, &scratch->rewrite.hop))
 		return STEP_DEFER;
-	/* Drop a late SYN-ACK, or the client could use it to open a second connection that has no PROXY header. */
+	/*
+	 * Drop a SYN-ACK that arrives after the flow's PROXY header was delivered. The client could otherwise complete
+	 * a second handshake, and that connection would have no PROXY header.
+	 */
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * A reply makes this node take over a peer's flow. A SYN-ACK is the exception, because it answers a SYN that
-	 * the peer has forwarded.
+	 * If a target's reply matches a shadow (a replica of a peer's flow), this node takes the flow over. A SYN-ACK
+	 * causes no takeover, because it answers a SYN that the peer has forwarded.
 	 */
 	if (entry->flow.state == FLOW_SHADOWED)
 		return !(packet->tcp_flags & TCP_SYN) && is_from_target(context, packet, entry->flow.target) ?

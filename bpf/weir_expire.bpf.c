@@ -20,8 +20,9 @@
 #define LASTING_SECONDS 10
 
 /*
- * Whether a flow's client address may be forged. Such flows expire first when the table fills up. A DSR connection over
- * TCP counts as real once it has been active for LASTING_SECONDS.
+ * Whether a flow's client address may be forged. Such flows expire first when the table fills up. UDP and DSR (direct
+ * server return) cannot verify the address. However, a TCP connection in DSR counts as real once it has been active for
+ * LASTING_SECONDS.
  */
 static __always_inline bool may_be_forged(const struct flow *flow, const struct settings *settings)
 {
@@ -30,9 +31,11 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 }
 
 /*
- * Whether the table is so full that this flow must be removed as soon as its idle timeout has passed. That is the case
- * when the table is half full. For a flow with a real client, the count excludes flows that may be forged. So a flood
- * displaces real flows later than forged flows.
+ * Whether the table is so full that this flow must be removed as soon as its idle timeout has passed.
+ *
+ * If the flow's client address may be forged, that is the case once the table is half full. Other flows are kept
+ * longer, so that a flood displaces them last. They are removed once half of the table holds flows other than UDP and
+ * DSR, or once the total reaches the high watermark.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -44,8 +47,9 @@ static __always_inline bool is_under_pressure(const struct expiry *expiry, const
 }
 
 /*
- * Whether the table is so full that a client's RST is trusted, and expires its flow early. UDP flows are not counted.
- * If they were, an attacker could fill the table with forged datagrams and then end connections with forged RSTs.
+ * Whether the table is so full that a client's RST is trusted, and expires its flow early. UDP and DSR flows are not
+ * counted, because forged packets can create them. If they were counted, an attacker could fill the table and then end
+ * real connections with forged RSTs.
  */
 static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
 {
@@ -53,12 +57,12 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
 }
 
 /*
- * Returns how long the record of an idle flow is kept. If the table is filling up, this is the configured timeout.
- * Otherwise it is the longer time that RFC 5382 and RFC 4787 require, because a target may take longer than the timeout
- * to answer.
+ * Returns how long the record of an idle flow is kept. While the table has room, this is the long time that RFC 5382
+ * and RFC 4787 require, because a target may answer after the configured timeout. If the table is filling up, it is the
+ * configured timeout.
  *
- * A client's RST may be forged, so it normally shortens the time only to the configured timeout. Once the table is
- * above its high watermark, an RST shortens the time to the closing timeout.
+ * A client's RST may be forged, so it normally shortens the time only to the configured timeout. If the table is above
+ * its high watermark, the RST is trusted, and the short timeout for closing flows applies.
  */
 static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
@@ -69,7 +73,10 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
-	/* UDP and DSR flows share a quota in the table. Expire closed DSR flows early once half of it is used. */
+	/*
+	 * UDP and DSR flows together may fill half of the table. Once they fill a quarter, expire a DSR flow early if
+	 * its client has sent a FIN.
+	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
 	return state_of(word) == FLOW_CLOSING || retention < timeout || is_under_pressure(expiry, flow, settings) ?
@@ -78,8 +85,9 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 }
 
 /*
- * Returns how long a flow may be idle before it moves to FLOW_SILENT. A client's RST shortens this time. A forged RST
- * does no harm, because a flow in FLOW_SILENT still forwards packets.
+ * Returns how long a flow may be idle before it moves to FLOW_SILENT, the state of a timed-out flow whose record is
+ * kept. A client's RST shortens this time. A forged RST does no harm, because a flow in FLOW_SILENT still forwards
+ * packets.
  */
 static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word, const struct settings *settings)
 {
@@ -90,9 +98,9 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 }
 
 /*
- * Whether a half-open flow is reported as a failed handshake when it times out. The flag ANSWERED_UNPROVEN suppresses
- * the report, because a reply did arrive. Direct server return sets that flag on every flow, so the flag is ignored in
- * that mode.
+ * Whether a half-open flow is reported as a failed handshake when it times out. ANSWERED_UNPROVEN means that a reply
+ * did arrive, but on an unexpected interface, so such a flow is not reported. Direct server return (DSR) sets that flag
+ * on every flow, so the flag is ignored for DSR flows.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -152,8 +160,8 @@ static __always_inline void flow_expire(__u32 id, struct flow *flow, __u64 word,
 }
 
 /*
- * Applies the timeouts to a record. This function is global, so that the verifier checks it once and not for each
- * record of a bucket.
+ * Applies the timeouts to a flow record. This is a global BPF function, so the verifier checks it only once, rather
+ * than once for each record of a bucket.
  */
 __noinline int flow_examine(__u32 id)
 {
@@ -169,16 +177,17 @@ __noinline int flow_examine(__u32 id)
 	word = flow_word(flow);
 	protocol = flow->protocol;
 	/*
-	 * Read flow->seen after the state, because track_close() writes the two in the opposite order. Read flow->seen
-	 * only once, so that record_free() notices a later update and keeps the record.
+	 * Read the state first and flow->seen second, because track_close() writes them in the opposite order. Read
+	 * flow->seen only once: record_free() compares it with this value, and keeps the record if a packet has updated
+	 * it since.
 	 */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		/*
-		 * has_timed_out() gives every half-open DSR flow the long timeout. Apply the short SYN timeout if the
-		 * flow has seen only a SYN.
+		 * has_timed_out() applies the long timeout of established flows to half-open DSR flows too. If such a
+		 * flow has seen only a SYN, apply the short SYN timeout instead.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
@@ -192,7 +201,7 @@ __noinline int flow_examine(__u32 id)
 		if (idle > retention_of(flow, word, settings, expiry))
 			flow_expire(id, flow, word, expiry);
 		else if (idle <= active_for)
-			/* Reactivate the flow, in case a packet arrived just as it moved to FLOW_SILENT. */
+			/* The flow is active. Undo a move to FLOW_SILENT (timed out) that raced with a packet. */
 			flow_change(id, word, ON_ACTIVE, 0);
 		else if (state_of(word) == FLOW_ESTABLISHED)
 			flow_change(id, word, ON_IDLE, 0);
@@ -205,8 +214,9 @@ __noinline int flow_examine(__u32 id)
 #define MAX_AGE 0x70000000u /* in jiffies; a greater age would soon wrap around and look like a future time */
 
 /*
- * Asks user space for a keepalive probe if one is due, and returns whether it did. If "mark" is set, probes are first
- * scheduled for an idle flow. A deleted flow is probed until its endpoints answer or its tries are used up.
+ * Asks user space to send a TCP keepalive probe if one is due, and returns whether it asked. If "mark" is set and the
+ * flow has been idle for a second, first schedules probes for it. A flow that was deleted is probed until its endpoints
+ * answer or the retry limit is reached.
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 {
@@ -225,8 +235,8 @@ __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 }
 
 /*
- * Calls flow_probe() for the flows of a bucket. At most one probe is requested per call, which spreads the probes for a
- * full table over several scans.
+ * Requests the TCP keepalive probes that are due for the flows of a hash bucket. Each call requests at most one, so
+ * that the probes for a full table are spread over several scans.
  */
 __noinline int bucket_probe(__u32 index, bool mark)
 {
@@ -264,8 +274,8 @@ __noinline int bucket_examine(__u32 number)
 		if (bucket->tag[way] <= TAG_V6_ADDRESSES)
 			continue;
 		/*
-		 * Cap the flow's age, so that it cannot wrap around. The comparison allows one second of slack, because
-		 * another CPU may have set flow->created after "now" was read.
+		 * Cap the flow's age, so that it cannot wrap around. Another CPU may have set flow->created after "now"
+		 * was read, which would look like a huge age. The comparison allows one second for that.
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))
@@ -327,7 +337,7 @@ int weir_expire(struct __sk_buff *context)
 		return ENOENT;
 	expiry->jiffies = jiffies();
 	error = bpf_timer_init(&expiry->timer, &expiry_state, CLOCK_MONOTONIC);
-	if (error == -EBUSY) /* an earlier program has created the timer */
+	if (error == -EBUSY) /* the timer exists from an earlier load of this program */
 		error = 0;
 	if (!error)
 		error = bpf_timer_set_callback(&expiry->timer, expire_slice);

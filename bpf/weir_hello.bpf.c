@@ -36,7 +36,7 @@ static __always_inline const struct route *hook_route(void)
 	return binding && binding->has_route ? &binding->route : NULL;
 }
 
-/* Nothing to do, because bind() has already parsed the packet. */
+/* Implements the parsing step of balance(). There is nothing to do, because bind() has already parsed the packet. */
 static __always_inline enum step hook_parse(hook_context *context, struct scratch *scratch, bool egress)
 {
 	(void)context;
@@ -46,8 +46,8 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 }
 
 /*
- * Whether a flow that was not found may still appear, because another CPU is confirming it or an upgrade is copying it
- * from the old maps.
+ * Whether a flow that a lookup has just missed may exist after all. Another CPU may be changing it from half open to
+ * confirmed, or an upgrade may be copying it from the old maps.
  */
 static __always_inline bool flow_may_appear(struct scratch *scratch)
 {
@@ -60,8 +60,8 @@ static __always_inline bool flow_may_appear(struct scratch *scratch)
 }
 
 /*
- * Rejects a packet that balance() has refused. If the packet is the SYN that this program generated for the target, the
- * client's connection is reset.
+ * Rejects a packet that balance() has refused. The packet may be the SYN that this program generated to connect a
+ * client to its target. The client's handshake is complete by then, so this function resets the client's connection.
  */
 __noinline int bind_reject(hook_context *context, struct scratch *scratch)
 {
@@ -93,7 +93,7 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	return tc_refuse(context, scratch);
 }
 
-/* Builds the client-to-VIP key for the flow in "entry", which was found by a reply. */
+/* Builds the client-to-VIP lookup key of the flow in "entry". "packet" is a target's reply in that flow. */
 static __always_inline void entry_request_key(struct flow_key *key, const struct flow_entry *entry,
 					      const struct packet *packet)
 {
@@ -136,8 +136,8 @@ __noinline enum bind_step find_sender(struct scratch *scratch, struct hello_scra
 }
 
 /*
- * Parses the packet, and returns the first step. If that step needs the connection's struct hello, this function also
- * takes the lock and looks the connection up.
+ * Parses the packet, and returns the first step of SNI routing to run. If that step needs the connection's state
+ * (struct hello), this function also locks that state and looks it up.
  */
 __noinline enum bind_step classify_packet(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
@@ -162,7 +162,10 @@ __noinline enum bind_step classify_packet(hook_context *context, struct scratch 
 	if (step == BIND_MATCH_CLIENT && is_syn(packet)) {
 		if (binding->flags & SERVICE_SNI)
 			return BIND_ANSWER_SYN;
-		/* The listener may have had SNI routes earlier. Remove any half-open flow from that time. */
+		/*
+		 * The listener has no SNI routes now, but may have had some. Remove any half-open flow that SNI routing
+		 * left for this client port.
+		 */
 		record_remove(&scratch->entry, HALF_OPEN);
 		return BIND_BALANCE;
 	}
@@ -210,8 +213,8 @@ static __always_inline enum bind_step bind(hook_context *context, struct scratch
 }
 
 /*
- * Reports a client that bind() has refused before the client had a flow. scratch->entry still holds the client's key,
- * because no step runs after a refusal.
+ * Reports a client that bind() refused before a flow was created for it. The client's addresses and ports are still in
+ * scratch->entry, because a refusal is always the last step.
  */
 static __always_inline void report_refused_client(struct scratch *scratch, const struct hello_scratch *binding)
 {
@@ -234,7 +237,7 @@ static __always_inline int hello_verdict(hook_context *context, struct scratch *
 	case BIND_REDIRECTED:
 		return TC_ACT_REDIRECT;
 	default:
-		return drop(binding->reason); /* TC_ACT_STOLEN would not do: TCX treats it as "continue" */
+		return drop(binding->reason); /* not TC_ACT_STOLEN, which TCX treats as "continue" */
 	}
 }
 
@@ -248,7 +251,10 @@ int weir_hello(struct __sk_buff *context)
 	return scratch && binding ? traced(context, scratch, hello_verdict(context, scratch, binding)) : TC_ACT_SHOT;
 }
 
-/* Runs at the receiving end of the veth pair through which the timer packet circulates; see sni/tick.h. */
+/*
+ * Runs the timers of SNI routing. A BPF timer cannot send packets, so a packet that circulates through a veth pair
+ * triggers this program instead. See sni/tick.h.
+ */
 SEC("tc")
 int weir_tick(struct __sk_buff *context)
 {

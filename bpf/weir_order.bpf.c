@@ -73,7 +73,8 @@ __noinline bool order_run(__u32 index)
 		return false;
 	entry_from_order(&scratch->entry, order, settings);
 	/*
-	 * A new flow usually has no record yet. One scan of the bucket's hash tags shows that, and saves two searches.
+	 * ORDER_PUT stores a peer's flow, which usually has no record here yet. One scan of the short hashes (tags) in
+	 * the flow's bucket can prove that, which lets two later lookups skip their search.
 	 */
 	if (order->work == ORDER_PUT)
 		entry_scan_tags(&scratch->entry);
@@ -83,8 +84,8 @@ __noinline bool order_run(__u32 index)
 }
 
 /*
- * Prefetches the cache lines that a command will need, and returns false at the end of the list. The loaded values are
- * not used, so the cache misses of several commands overlap.
+ * Prefetches the flow table memory that the command at this index will need. Returns false at the end of the command
+ * list. Nothing uses the loaded values, so the CPU does not wait for them and can fetch for several commands at once.
  */
 __noinline bool order_prefetch(__u32 index)
 {

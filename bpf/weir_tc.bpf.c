@@ -22,7 +22,7 @@
 
 /*
  * Whether the frame is addressed to another host. The kernel's pkt_type is not enough, because it considers only the
- * interface's primary MAC, and VRRP for example adds others.
+ * interface's primary MAC. This host can have further MACs, such as a VRRP virtual MAC.
  */
 static __always_inline bool is_for_other_host(hook_context *context)
 {
@@ -66,7 +66,7 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 
 /*
  * Tail-calls the SYN proxy, weir_hello. On arm64, a program with subprograms can make tail calls only since Linux 6.0.
- * The code detects that version by the presence of a helper that was added in 6.0.
+ * To detect that version, the code tests for a BPF helper that was added in 6.0.
  */
 static __always_inline int hand_over(hook_context *context)
 {
@@ -76,9 +76,9 @@ static __always_inline int hand_over(hook_context *context)
 }
 
 /*
- * Whether a peer has already translated this reply. That happens if the server runs on the peer (endpoint.h). The
- * packet's source is then a VIP of this host, so the kernel would drop it as a martian. For such a reply, this function
- * sets up scratch->rewrite to forward it to the client unchanged.
+ * Whether a peer has already translated this reply. That happens if the target runs on the peer's own host (see
+ * endpoint.h). The reply's source is then a VIP that this host also has. The kernel would drop a packet with a local
+ * source address as a martian. So this function sets up scratch->rewrite to forward the reply to the client unchanged.
  */
 __noinline bool find_translated_reply(hook_context *context, struct scratch *scratch)
 {
@@ -135,8 +135,9 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	if (step != STEP_REFUSE)
 		return TC_ACT_UNSPEC;
 	/*
-	 * Do not report a very small MTU to a full-NAT target, because the target would apply it to all clients. The
-	 * MTU is not trustworthy: a client can lower it on this host by forging an ICMP error.
+	 * Do not report a very small MTU to a full-NAT target. All clients reach the target from this host's source
+	 * addresses, so the target would apply that MTU to all of them. A client could abuse this: it can lower the MTU
+	 * on this host by forging an ICMP error.
 	 */
 	if (scratch->reason == REASON_TOO_BIG &&
 	    !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_REPLY,
@@ -175,7 +176,10 @@ int weir_ingress(struct __sk_buff *context)
 	return traced(context, scratch, balance(context, scratch, false));
 }
 
-/* Runs at the receiving end of the veth pair in which queued packets circulate; see output/fragment_queue.h. */
+/*
+ * Handles packets that must wait, such as early IP fragments. A BPF program cannot store a packet, so these packets
+ * circulate through a veth pair. This program runs at the pair's receiving end; see output/fragment_queue.h.
+ */
 SEC("tc")
 int weir_wait(struct __sk_buff *context)
 {

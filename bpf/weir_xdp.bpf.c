@@ -13,7 +13,7 @@ static __always_inline bool is_standby(__u32 interface, const struct settings *s
 	return is_special_in(settings, interface) && interface_has(interface, LINK_STANDBY);
 }
 
-/* Runs the fast path. It is not inlined, so that its stack space is released before balance() runs. */
+/* Runs the fast path. It is not inlined, so that its stack frame does not add to that of the slow path, balance(). */
 __noinline int try_fast_path(struct xdp_md *context, bool may_be_partial, bool is_traced)
 {
 	const struct settings *settings = settings_find();
@@ -40,7 +40,7 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 	scratch = scratch_find();
 	if (!scratch)
 		return XDP_PASS;
-	if (verdict == FAST_TRACE) { /* start the trace, then run the fast path as for any packet */
+	if (verdict == FAST_TRACE) { /* tracing is on: start a trace, then run the fast path again */
 		is_traced = trace_begin(context, scratch, TRACE_XDP);
 		verdict = try_fast_path(context, may_be_partial, true);
 	}
@@ -75,8 +75,9 @@ int weir_xdp_local(struct xdp_md *context)
 }
 
 /*
- * The variant of weir_xdp_local() for generic XDP, without multi-buffer support. For a multi-buffer program, the kernel
- * copies the packet and loses the offset of its Ethernet header (seen in Linux 6.18), so TC would not find that header.
+ * The variant of weir_xdp_local() for generic XDP. It does not declare multi-buffer support ("xdp.frags"). If it did,
+ * the kernel would copy each packet and lose the offset of its Ethernet header (seen in Linux 6.18). The TC program
+ * would then not find that header.
  */
 SEC("xdp")
 int weir_xdp_generic(struct xdp_md *context)

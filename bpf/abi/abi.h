@@ -10,7 +10,8 @@
  * - A field has one meaning. Where two fields share their bytes, an anonymous union names both.
  * - Fields in network order have the type __be16 or __be32. The node swaps the bytes of these and of no others.
  * - An address is four words. IPv4 uses the first, and the others are zero.
- * - A time is the low 32 bits of jiffies. The difference of two times is valid up to 24 days at 1000 Hz, and all timeouts are shorter.
+ * - A time is the low 32 bits of jiffies, so it wraps around. The difference of two times is valid up to 24 days at
+ *   1000 Hz. All timeouts are shorter than that.
  * - The numbers of states, directions and flags never change, because flows are copied from one version to the next.
  * - Comments are aligned in columns, so the formatter is disabled in the included headers.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The maps that describe the configuration and the host. The Engine thread in user space writes them, unless a comment
- * names another writer. See maps.h for the conventions.
+ * The maps that describe the configuration and the host. By default they are written from user space, by the thread of
+ * the Java class Engine. If a map has another writer, its comment says so. See maps.h for the conventions.
  */
 #ifndef WEIR_ABI_CONFIG_MAPS_H
 #define WEIR_ABI_CONFIG_MAPS_H
@@ -51,9 +51,9 @@ struct {
 } groups SEC(".maps");
 
 /*
- * The Maglev tables, whose slots hold target indices. Four slots share one element, because an array element takes at
- * least 8 bytes. User space memory-maps this array, and fills in a table before any group refers to it. Read a slot
- * with slot_target().
+ * The Maglev hash tables. Each slot of a table holds a target index. Four slots are packed into one array element,
+ * because an element takes at least 8 bytes. User space memory-maps this array. It fills in a table before any target
+ * group refers to that table. Read a slot with slot_target().
  */
 #define SLOTS_IN_WORD 4
 struct {
@@ -189,7 +189,8 @@ struct {
 } settings SEC(".maps");
 
 /*
- * The MACs of the other servers of a VIP. Only VIPs with a backend server on this host are listed. Writer: user space.
+ * For direct server return: the MAC addresses of a VIP's backend servers on other hosts. A VIP is listed only if this
+ * host also runs one of its backend servers. See is_for_own_server() in endpoint.h. Writer: user space.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);

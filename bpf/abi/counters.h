@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Functions that update the counters. Most counters are per CPU, so an update takes only 2.6 ns and the reader must sum
- * them.
+ * Functions that update the counters. Most counters are per CPU, which keeps an update cheap (2.6 ns). A reader must
+ * sum the values of all CPUs.
  */
 #ifndef WEIR_ABI_COUNTERS_H
 #define WEIR_ABI_COUNTERS_H
@@ -25,7 +25,8 @@ static __always_inline void count_half_open(__u32 target, __s64 by)
 {
 	struct target_counters *counters = counters_of(target);
 
-	if (counters) /* add atomically, because a packet may interrupt a program that user space runs */
+	/* Add atomically: if user space runs this code, a packet can interrupt it on the same CPU. */
+	if (counters)
 		__sync_fetch_and_add(&counters->half_open, by);
 }
 

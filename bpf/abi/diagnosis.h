@@ -21,7 +21,7 @@ struct flow_ends {
 	__be16 target_port;
 	__u8 protocol;
 	__u8 family;
-	__u32 proxy;	    /* NO_PROXY: there is no listener */
+	__u32 proxy;	    /* the proxy's number, or NO_PROXY if no listener matches */
 	__u16 index;	    /* the target's index; 0: no target */
 	__u16 target_family;
 };
@@ -30,7 +30,7 @@ WEIR_ASSERT_SIZE(struct flow_ends, 64);
 /* Why a connection failed. */
 enum failure_kind {
 	FAILURE_REFUSED = 0,	/* the target sent an RST or "unreachable" */
-	FAILURE_UNANSWERED = 1, /* no SYN-ACK was seen; with MODE_DSR, no ACK from the client */
+	FAILURE_UNANSWERED = 1, /* no SYN-ACK from the target (with MODE_DSR: no ACK from the client) */
 	FAILURE_INCOMPLETE = 2, /* the target answered, but the handshake was not completed */
 	FAILURE_DENIED = 3,
 	FAILURE_LIMITED = 4,
@@ -126,7 +126,11 @@ WEIR_ASSERT_SIZE(struct trace, 600);
 struct tracing {
 	struct trace trace;
 	__u32 is_active;
-	__u32 verdicts[REASON_COUNT | 1]; /* a snapshot of each reason's counter (its low 32 bits), taken before the packet is handled; the array length is odd to avoid padding */
+	/*
+	 * The low 32 bits of each counter in the map "verdicts", saved before the packet is handled. The counter that
+	 * changes reveals the packet's enum reason. "| 1" makes the length odd, so that the struct needs no padding.
+	 */
+	__u32 verdicts[REASON_COUNT | 1];
 };
 WEIR_ASSERT_SIZE(struct tracing, 604 + 4 * (REASON_COUNT | 1));
 
@@ -150,8 +154,8 @@ struct question {
 	struct sni_key wildcard;
 	__u32 interface;   /* the incoming interface */
 	__u16 reason;	   /* enum reason: why the connection is refused, or how its packet is sent */
-	__u16 is_over;	   /* true if the lookup found the record of an ended connection; the result then describes the client's next connection */
-	__u32 group_offset; /* group_offset and group_size locate the Maglev table of the selected group */
+	__u16 is_over;	   /* true if the flow found has ended; the result is then for the client's next connection */
+	__u32 group_offset; /* where the Maglev table of the selected target group starts; group_size is its length */
 	__u32 group_size;
 	__u32 hop_interface;
 	__u32 age;	   /* age, idle, state and owner describe the connection's flow record, if it has one */
@@ -164,7 +168,7 @@ struct question {
 	__be32 next_hop[4];
 	__be16 source_port;
 	__u8 next_hop_family;
-	__u8 named;	   /* 1: an SNI route matches the field "name"; 2: an SNI route matches the field "wildcard"; 0: neither */
+	__u8 named;	   /* which key matched an SNI route: 1 for "name", 2 for "wildcard", 0 for neither */
 };
 WEIR_ASSERT_SIZE(struct question, 660);
 

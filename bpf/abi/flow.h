@@ -12,21 +12,29 @@ enum direction {
 	DIRECTION_REPLY = 1,   /* from the target to the client */
 };
 
-/* The states of a flow. See flow/state.h for the transitions. */
+/*
+ * The states of a flow. A flow that a packet opens is "half open" at first. It becomes "confirmed" once its client is
+ * validated, for example by a completed TCP handshake. See flow/state.h for the transitions.
+ */
 enum flow_state {
 	FLOW_NONE = 0,		 /* the record is free */
 	FLOW_SYN_SENT = 1,	 /* half open: the client's SYN was seen */
 	FLOW_SYN_RECEIVED = 2,	 /* half open: the target's SYN-ACK was seen */
 	FLOW_PICKED_UP = 3,	 /* half open: adopted mid-stream, because the first packet that this node saw was not a SYN */
 	FLOW_UDP_NEW = 4,	 /* half open: only the client has sent datagrams */
-	FLOW_ESTABLISHED = 5,	 /* confirmed, and neither closed nor timed out */
+	FLOW_ESTABLISHED = 5,	 /* confirmed (for example by a TCP handshake), and neither closed nor timed out */
 	FLOW_CLOSING = 6,	 /* confirmed, and closed by both ends or reset by the target */
 	FLOW_REPLACED = 7,	 /* the flow has ended, and the expiry timer will free its record */
 	FLOW_UDP_ANSWERED = 8,	 /* half open: the target has sent a datagram */
 	FLOW_PICKED_UP_FIN = 9,	 /* half open: adopted mid-stream, and the client has sent its FIN */
 	FLOW_SHADOWED = 10,	 /* a replica of a flow that a peer owns */
-	FLOW_SILENT = 11,	 /* confirmed, but idle for longer than its timeout; the record is kept only while the table has spare capacity */
-	FLOW_GUEST = 12,	 /* the flow could not be confirmed, because the table is full; it can be evicted, but only after the half-open flows */
+	/* A confirmed flow that is idle beyond its timeout. Its record is kept only while the table has room. */
+	FLOW_SILENT = 11,
+	/*
+	 * The client is validated, but the table has no room for another confirmed flow. So the flow stays half open
+	 * and can be evicted. Other half-open flows are evicted first.
+	 */
+	FLOW_GUEST = 12,
 	FLOW_GUEST_CLOSING = 13, /* the flow was in FLOW_GUEST, and its target has sent a FIN */
 };
 
@@ -38,10 +46,14 @@ enum flow_flag {
 	FLOW_DELETED = 8,	    /* an operator has ended the flow */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has sent an RST, or has both sent its FIN and acknowledged the client's FIN */
 	FLOW_PROMOTED = 32,	    /* set only in an EVENT_OPENED event: this node has taken the flow over from a peer */
-	FLOW_REOPENING = 64,	    /* the client has begun a new connection from the same port; that connection has its own unconfirmed record */
+	/*
+	 * The client is opening a new connection from the same port. The new connection has a separate, half-open
+	 * record.
+	 */
+	FLOW_REOPENING = 64,
 };
 
-/* The flags that record how far a TCP connection has closed. They are sent to peers, so their values are fixed. */
+/* The FIN and RST flags of a TCP flow. Peers exchange these bits, so their values must not change. */
 #define FLOW_CLOSE_FLAGS (FLOW_FIN_CLIENT | FLOW_FIN_TARGET | FLOW_RESET | FLOW_CLOSED_BY_TARGET)
 
 /* How a flow is forwarded, see mode/mode.h. A flow keeps the mode that it began with. */
@@ -54,8 +66,13 @@ enum flow_mode {
 	MODE_PROXY_V1 = 8,	 /* the target first receives a PROXY protocol header */
 	MODE_PROXY_V2 = 16,
 	MODE_NO_TIMESTAMPS = 32, /* the timestamp option is removed from the SYN, see mode/source_port.h */
-	MODE_HOST_SOURCE = 64,	 /* the translated source address does not move to a peer in a failover, so no peer can take the flow over */
-	MODE_SPLICED = 128,	 /* this host answered the client's SYN itself, and later joined the connection to a target */
+	/*
+	 * Full NAT uses this host's own address as the source. Unlike a VIP, that address stays on this host in a
+	 * failover. So a peer would not receive the target's replies, and cannot take the flow over.
+	 */
+	MODE_HOST_SOURCE = 64,
+	/* SYN proxy: this host completed the client's handshake itself, and connected to a target afterwards. */
+	MODE_SPLICED = 128,
 };
 
 /* The addresses, ports and protocol of a packet. */
@@ -73,14 +90,18 @@ WEIR_ASSERT_SIZE(struct flow_key, 40);
 struct tunnel {
 	__u16 port;  /* the GUE port, in host order; 0: IP in IP */
 	__u8 family; /* the address family of the outer header, and so of the target */
-	__u8 source; /* the source address of the outer header, as an index in the map "sources"; 0: use this host's address on the route to the target */
+	/*
+	 * The outer source address, as an index in the map "sources". 0 selects the source address of this host's route
+	 * to the target.
+	 */
+	__u8 source;
 };
 WEIR_ASSERT_SIZE(struct tunnel, 4);
 
 /*
- * The record of a flow, for both directions. It fills one cache line. An IPv6 address is stored here as the XOR of its
- * four words, and in full in the next cache line. The first eight bytes are read and changed as one word, see
- * flow/word.h.
+ * The record of a flow, for both directions. It fills one cache line. An IPv6 address does not fit in a 32-bit address
+ * field, so the field holds the XOR of its four words. The full address is in the next cache line (struct
+ * flow_addresses). The record's first eight bytes are read and changed as one 64-bit word, see flow/word.h.
  */
 struct flow {
 	__be32 client;
@@ -95,42 +116,86 @@ struct flow {
 	__be16 port;	/* the target's port */
 	__u16 target;	/* the target's index in the maps "targets" and "target_counters" */
 	__u32 seen;	/* when the last packet passed, updated once a second; in FLOW_SHADOWED, when the peer last reported the flow */
-	__u32 created;	/* when the flow began; the time is reset when a PROXY header is sent and when a TCP flow is confirmed */
+	/* When the flow began. Sending the PROXY header restarts this time, and so does confirming a TCP flow. */
+	__u32 created;
 	union {
 		__u32 acknowledgment;  /* TCP in FLOW_SYN_RECEIVED: the ACK number that completes the handshake */
 		__u32 fin_acknowledgment; /* TCP with FLOW_FIN_CLIENT: the ACK number that acknowledges the client's FIN */
 		__u32 sequence_offset; /* MODE_SPLICED: the offset that is added to the target's sequence numbers, see mode/splice.h */
-		__u32 target_checked;  /* UDP: when the data path last checked that the target may still serve the flow */
+		/* UDP: when the data path last checked that the flow's target may still receive datagrams. */
+		__u32 target_checked;
 		__u32 udp_timeout;     /* half-open UDP: the proxy's idle timeout; 0: use the global timeout */
-		__u32 retries;	       /* FLOW_SYN_SENT, except with MODE_DSR: holds the number of remaining SYN retries, and the targets that were already tried; see flow/retry.h */
+		/*
+		 * FLOW_SYN_SENT: how many SYN retries remain, and which targets were already tried; see flow/retry.h.
+		 * Not used with MODE_DSR.
+		 */
+		__u32 retries;
 	};
 	__u8 proxy[3];	  /* the proxy's ID, low byte first */
 	union {
 		__u8 owner;  /* FLOW_SHADOWED: identifies the peer that forwards the flow, as an index in the map "shadow_owners" */
-		__u8 probes; /* the state of the keepalive probes for a confirmed or deleted flow, see flow/probe.h; 0 for a half-open flow */
+		/*
+		 * The state of the TCP keepalive probes, see flow/probe.h. Confirmed flows use this field, and so do
+		 * flows that an operator has deleted. It is 0 for a half-open flow.
+		 */
+		__u8 probes;
 	};
 	union {
 		__u64 client_hop;     /* the key of the next hop to the client in the cache map "client_hops", see output/next_hop.h */
 		struct tunnel tunnel; /* used only with MODE_DSR */
 	};
 	union {
-		__u64 recent_totals; /* a confirmed flow counts packets and bytes here until they move to the map "totals" (flow/totals.h); a half-open flow stores the sequence number of the client's first byte in the upper 32 bits */
+		/*
+		 * A confirmed flow counts its packets and bytes here. Before they overflow, the counts are moved to the
+		 * map "totals", see flow/totals.h.
+		 *
+		 * A half-open flow uses the upper 32 bits for the sequence number of the client's first byte.
+		 */
+		__u64 recent_totals;
 		__u32 syn_time;	     /* FLOW_SYN_SENT: when the SYN passed, in microseconds; 0: not measured */
 		__u32 handshake;     /* FLOW_SYN_RECEIVED: microseconds from the SYN to the SYN-ACK; 0: not measured */
 	};
 	__be16 source_port; /* MODE_FULL_NAT: the port that replaces client_port; 0 in other modes */
-	__u8 source;	    /* MODE_FULL_NAT: the translated source address, either SOURCE_VIP or an index in the map "sources"; MODE_DSR: always SOURCE_VIP; other modes: 0 */
+	/*
+	 * With MODE_FULL_NAT, this is the address that replaces the client's address: SOURCE_VIP, or an index in the
+	 * map "sources". It is always SOURCE_VIP with MODE_DSR, and 0 in other modes.
+	 */
+	__u8 source;
 	__u8 mode;	    /* enum flow_mode */
 	__u16 hop_checked;  /* when client_hop was looked up, in units of 32 jiffies */
-	__u8 answered;	    /* a half-open flow stores ANSWERED_* bits here; a confirmed flow with a PROXY header stores GUARD_* bits (mode/proxy_guard.h) */
-	__u8 scales;	    /* the TCP window scales of a MODE_SPLICED flow, encoded so that they are never 0 (mode/splice.h); 0 for other flows */
+	/*
+	 * While the flow is half open, this field holds the ANSWERED_* bits below. After a flow with a PROXY header is
+	 * confirmed, the field holds the GUARD_* bits of mode/proxy_guard.h.
+	 */
+	__u8 answered;
+	/*
+	 * The TCP window scales of a SYN-proxied flow (MODE_SPLICED), encoded as mode/splice.h describes. The value is
+	 * nonzero for SYN-proxied flows, and 0 for all others.
+	 */
+	__u8 scales;
 };
 WEIR_ASSERT_SIZE(struct flow, 64);
 
-/* Bits of flow.answered. If any of these bits is set, a handshake timeout is not counted as a failure of the target. */
-#define ANSWERED_UNPROVEN 1 /* a reply failed the reverse path check: it did not arrive on the interface that leads to the target */
-#define ANSWERED_DIRECT 2   /* the target has sent a packet of another connection, which uses the same client port but bypasses the VIP */
-#define ANSWERED_RESET 4    /* the target still had an old connection on this source port, and the client has reset that connection; see mode/full_nat.h */
+/*
+ * Bits of flow.answered. They record how the target responded during the handshake. A handshake timeout counts as a
+ * failure of the target only if no bit is set.
+ */
+
+/*
+ * A reply failed the reverse path check: it arrived on an interface that does not lead to the target. MODE_DSR sets
+ * this bit on every new flow, because replies bypass this host in that mode.
+ */
+#define ANSWERED_UNPROVEN 1
+/*
+ * The client also has a direct connection to the target, which bypasses the VIP and has the same client port as this
+ * flow. The target has sent a packet of that direct connection. See flow/direct.h.
+ */
+#define ANSWERED_DIRECT 2
+/*
+ * Full NAT: the client has sent its first RST, and the flow was kept. Such an RST ends an old connection that the
+ * target still had on the translated source port. See mode/full_nat.h.
+ */
+#define ANSWERED_RESET 4
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
 #define ANSWERED_REFUSED 16 /* the target has refused the SYN, so a retransmitted SYN goes to another target */
 #define ANSWERED_DELIVERED 32 /* MODE_SPLICED: the target has acknowledged the PROXY header, but not yet the client's buffered bytes */
@@ -141,7 +206,8 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 
 /* The full addresses of a flow that has an IPv6 address. They are stored in the cache line after the flow's record. */
 struct flow_addresses {
-	__u64 none; /* always 0, so that a lookup treats this cache line as a free record */
+	/* Overlaps flow.state and is always 0 (FLOW_NONE), so that a lookup never mistakes the addresses for a flow. */
+	__u64 none;
 	__be32 client[4];
 	__be32 vip[4];
 	__be32 target[4];
@@ -153,8 +219,10 @@ WEIR_ASSERT_SIZE(struct flow_addresses, 64);
 
 /*
  * A bucket of the flow table. The table is set-associative, like a CPU cache: a bucket has 30 positions ("ways"), and
- * each holds one record. A flow with an IPv6 address takes an even position and the next position. The hash tags
- * precede the records, so both are nearly always in the same memory page. That saves a TLB miss.
+ * each holds one record. A flow with an IPv6 address needs two adjacent positions, starting at an even index.
+ *
+ * A lookup reads the hash tags and then a record. The tags are stored next to the records, so both are nearly always in
+ * the same memory page. That saves a TLB miss.
  */
 struct flow_bucket {
 	__u16 tag[FLOW_WAYS];	    /* a 16-bit hash of each record's client address and port; 0: the position is free */
@@ -164,7 +232,11 @@ struct flow_bucket {
 	__u16 lru_stamp[FLOW_WAYS]; /* the record with the lowest stamp is evicted first, see flow/eviction.h */
 	struct bpf_spin_lock lock;
 	struct flow flows[FLOW_WAYS];
-	__u64 pad[8]; /* makes the number of cache lines odd; otherwise the tags of all buckets would compete for the same cache sets */
+	/*
+	 * Pads the bucket from 32 to 33 cache lines. With 32, the tags of all buckets would be a multiple of 2 KiB
+	 * apart, and would compete for the same few sets of the CPU cache.
+	 */
+	__u64 pad[8];
 };
 WEIR_ASSERT_SIZE(struct flow_bucket, 2112);
 
@@ -193,14 +265,18 @@ WEIR_ASSERT_SIZE(struct check_key, 4);
 struct check {
 	__be32 vip[4];
 	__be32 target[4];
-	__be32 client[4]; /* an address of this host that has the VIP's address family; set only if the target and the VIP have different families */
+	/*
+	 * An address of this host in the VIP's address family. It is set only if the target has the other family. The
+	 * check's packets are then converted between IPv4 and IPv6, with this address as their source.
+	 */
+	__be32 client[4];
 	struct tunnel tunnel;
 	__u32 family; /* the VIP's address family */
 	/* The data path writes the remaining fields. */
 	__be32 source[4]; /* the source address of the check's socket */
 	__be32 sequence;  /* the sequence number of the check's SYN */
 	__u16 has_begun;  /* the SYN has been sent */
-	__u16 has_ended;  /* the health check is over, because another connection has reused its local port */
+	__u16 has_ended;  /* another connection has reused the check's local port, so the check is over */
 };
 WEIR_ASSERT_SIZE(struct check, 80);
 

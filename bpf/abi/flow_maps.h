@@ -12,7 +12,9 @@
 #define WEIR_GROUPS 32768
 
 /*
- * The flow table, see flow/table.h. Writer: data path; user space changes it only through commands (struct flow_order).
+ * The flow table, see flow/table.h. Writer: data path. To change a flow, user space sends the data path a command
+ * (struct flow_order).
+ *
  * The map is never memory-mapped. BPF_F_MMAPABLE is set only to align the map to a page, so that no record straddles
  * two cache lines.
  */
@@ -52,7 +54,9 @@ struct {
 	__type(value, struct own_address);
 } sources SEC(".maps");
 
-/* The packets and bytes of each flow, by flow id. Used with SETTINGS_TOTALS. Writer: data path. */
+/*
+ * The packet and byte counts of each flow, by flow id. Used only if the flag SETTINGS_TOTALS is set. Writer: data path.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
@@ -61,7 +65,7 @@ struct {
 	__type(value, struct flow_totals);
 } totals SEC(".maps");
 
-/* The state of the expiry timer. Writer: data path. */
+/* The state of the timer that removes idle flows. Writer: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, 1);
@@ -81,8 +85,8 @@ struct {
 } direct_connections SEC(".maps");
 
 /*
- * The connections of health checks for direct server return. User space creates each element, and the data path updates
- * it.
+ * The connections that health checks open to targets in direct server return (DSR) mode. User space creates each
+ * element, and the data path updates it.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);

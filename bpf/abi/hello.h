@@ -21,9 +21,11 @@ struct sni_key {
 WEIR_ASSERT_SIZE(struct sni_key, 264);
 
 /*
- * The result of parsing a connection's first bytes as a TLS ClientHello. For the values from HELLO_UNKNOWN_NAME to
- * HELLO_INCOMPLETE, the target is chosen by the client's address or from the default group. If the listener has
- * SERVICE_REJECT_UNNAMED, the values from HELLO_UNREADABLE to HELLO_INCOMPLETE reset the connection instead.
+ * The result of parsing a connection's first bytes as a TLS ClientHello.
+ *
+ * HELLO_UNKNOWN_NAME to HELLO_INCOMPLETE mean that no SNI route applies. The target is then chosen by the client's
+ * address or from the default group. A listener with SERVICE_REJECT_UNNAMED is stricter: it resets the connection for
+ * HELLO_UNREADABLE to HELLO_INCOMPLETE.
  */
 enum hello_outcome {
 	HELLO_ROUTED = 0,	/* a route matches the server name */
@@ -45,13 +47,13 @@ struct hello_counts {
 WEIR_ASSERT_SIZE(struct hello_counts, 72);
 
 /*
- * The global state of SNI routing. User space writes the first two fields. The other fields belong to the timer packet
- * (the "tick") of sni/tick.h.
+ * The global state of SNI routing. User space writes "key" and "interface". The other fields are written by the timer
+ * packet of sni/tick.h. That packet circulates through a veth pair and triggers a check for expired timers each time.
  */
 struct hello_state {
 	__u64 key[2];	 /* the secret for SYN cookies */
-	__u32 interface; /* the interface to which the timer packet is sent; 0: none */
-	__u32 ticked;	 /* when the timer packet last ran its program */
+	__u32 interface; /* the veth interface through which the timer packet of sni/tick.h circulates; 0: none */
+	__u32 ticked;	 /* when the timer packet last triggered a check for expired timers, in jiffies */
 	__u32 cursor;	 /* the index of the next struct hello_set to check for expired timers */
 	__u32 pad;
 };
@@ -75,7 +77,7 @@ struct segment {
 	__u32 sequence;
 	__u32 acknowledgment;
 	__u32 length; /* the payload length */
-	__u32 from;   /* the payload's offset in the received packet; for a segment with buffered bytes, its offset in the buffer */
+	__u32 from;   /* the payload's offset in the received packet, or in hello.bytes when sending buffered data */
 	__u16 window;
 	__u8 flags;
 	__u8 sack;    /* sack, mss and scale hold TCP options, and are used only for a SYN */
@@ -109,15 +111,15 @@ struct span {
 WEIR_ASSERT_SIZE(struct span, 4);
 
 #define HELLO_ROOM 17408 /* the buffer size: the largest TLS record, plus 1 KB for a PROXY header or further record headers */
-#define HELLO_PART 1464	 /* the most bytes copied at once; the verifier requires that much slack at the end of the buffer */
+#define HELLO_PART 1464	 /* the maximum size of one copy; the buffer has this many spare bytes for the BPF verifier */
 #define HELLO_SPANS 8
 #define HELLO_WAYS 16
 #define HELLO_EVICTED_NOTES 128
 #define HELLO_EXACT_MSS 64
 
 /*
- * A connection whose TLS ClientHello is buffered until its target is known, see sni/bind.h. An upgrade copies this
- * struct field by field, by name, so a newly added field starts as 0.
+ * A connection whose TLS ClientHello is buffered until its target is known, see sni/bind.h. When Weir is upgraded, each
+ * field is copied to the new version's field of the same name. A field that the old version lacks starts as 0.
  */
 struct hello {
 	struct arrival arrival;
@@ -129,19 +131,19 @@ struct hello {
 	__u32 timeout; /* how long the client may send nothing, in jiffies */
 	__u32 since;   /* when the connection entered its current stage (enum stage) */
 	__u32 due;     /* when the connection's timer expires */
-	__u32 woken;   /* when sni/tick.h last injected a segment to signal that the timer has expired */
+	__u32 woken;   /* when sni/tick.h last injected an empty segment to trigger timeout handling */
 	__u16 window;  /* the client's latest TCP window */
 	__u16 client_mss;
 	__u16 replay_mss;
 	__u16 owed;	       /* the number of bytes that this host has acknowledged to the client, and must therefore deliver to the target */
 	__u16 fin;	       /* 1 + the offset of the client's FIN in the stream; 0: no FIN has arrived */
-	__u16 earlier_target;  /* 1 + the target index of an earlier flow with the same addresses and ports */
+	__u16 earlier_target;  /* 1 + the target index of an earlier flow with the same addresses and ports; 0: none */
 	__u8 way;
 	__u8 stage;
-	__u8 outcome;  /* the parser's result (enum hello_outcome); this value does not say whether an SNI route matches */
-	__u8 tries;    /* how often the SYN or the buffered bytes have been sent in the current stage */
-	__u8 wakeups;  /* how many segments sni/tick.h has injected since the timer was set */
-	__u8 closed;   /* records the FINs that were seen before the flow was confirmed, as enum flow_flag bits */
+	__u8 outcome;  /* the ClientHello parser's result (enum hello_outcome), before the SNI route is looked up */
+	__u8 tries;    /* how many times the SYN or the buffered ClientHello was sent to the target in this stage */
+	__u8 wakeups;  /* how many empty segments sni/tick.h has injected to trigger handling of the current timeout */
+	__u8 closed;   /* which ends sent a FIN before the target acknowledged the buffered bytes (enum flow_flag) */
 	__u8 reset;    /* true if the client was sent an RST; the RST is repeated if the client keeps sending */
 	__u8 pad[5];
 	struct hello_reader reader;
@@ -165,7 +167,8 @@ WEIR_ASSERT_SIZE(struct hello_set, 1128);
 
 /* The TCP options that a proxy has learned from its targets' SYN-ACKs, see sni/offer.h. */
 struct target_options {
-	__u32 mss;	   /* the smallest MSS that any target has announced; 0: no target has announced a smaller MSS than its client */
+	/* The smallest MSS that any target has announced. It stays 0 until a target's MSS is below a client's MSS. */
+	__u32 mss;
 	__u32 mss_seen;	   /* when a target last announced the value in "mss" */
 	__u32 mss_lowered; /* when "mss" was last lowered; clients that connected earlier were offered a larger MSS */
 	__u32 declines_sack;
@@ -180,16 +183,16 @@ struct hello_scratch {
 	struct segment in;  /* the segment that has arrived */
 	struct segment out; /* the segment to send */
 	struct route route;
-	__u32 hash;	    /* hash and way locate the connection's struct hello in the table */
+	__u32 hash;	    /* hash selects the connection's struct hello_set, and way is the entry within that set */
 	__u32 way;
 	__u32 proxy;	    /* proxy, flags and timeout are copied from the listener, if the packet is from a client */
 	__u32 flags;	    /* enum service_flag */
 	__u32 timeout;	    /* :hello-timeout-ms in jiffies */
 	__u32 transport;    /* the offset of the TCP header in the packet that has arrived */
-	__u32 reason;	    /* enum reason, for BIND_ANSWER and BIND_DROP */
+	__u32 reason;	    /* the enum reason to count if the packet is answered or dropped */
 	__u8 is_locked;	    /* true while this CPU holds the lock of the connection's struct hello_set */
 	__u8 made_syn;	    /* the packet has been rewritten into the SYN for the target */
-	__u8 has_route;	    /* true if the field "route" is valid; it then selects the target */
+	__u8 has_route;	    /* true if the field "route" holds an SNI route, from which the target is chosen */
 	__u8 reports_mss;   /* true if the step BIND_REPORT_MSS must run after the buffered bytes have been sent */
 };
 WEIR_ASSERT_SIZE(struct hello_scratch, 424);

@@ -17,7 +17,10 @@ struct {
 	__type(value, struct hello_set);
 } hello_sets SEC(".maps");
 
-/* The connections that wait for a target. Each set of the table takes HELLO_WAYS consecutive elements. */
+/*
+ * The connections that have no target yet, because Weir is waiting for their TLS ClientHello. The array is a
+ * set-associative hash table: each set consists of HELLO_WAYS consecutive elements.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, (HELLO_SETS * HELLO_WAYS));
@@ -34,8 +37,9 @@ struct {
 } route_marks SEC(".maps");
 
 /*
- * The TCP options that the targets of each proxy accept. The index is proxy * 2 + (IPv6 ? 1 : 0), modulo the size. If
- * several proxies share an element, they offer an option only if all their targets accept it.
+ * The TCP options that the targets of each proxy accept. The index is proxy * 2 + (IPv6 ? 1 : 0), modulo the array's
+ * size, so several proxies can share an element. Weir then offers a TCP option to clients only if the targets of all
+ * these proxies accept it.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

@@ -115,7 +115,10 @@ struct {
 	__type(value, struct persistence);
 } persistence SEC(".maps");
 
-/* first_choices and saved_syns are caches: on a collision, the new element replaces the old. Writer: data path. */
+/*
+ * Two caches; on a collision, the new element replaces the old. first_choices holds a new client's target until the
+ * client has a persistence entry. saved_syns holds SYNs for a retry on another target. Writer: data path.
+ */
 #define FIRST_CHOICES 8192
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
@@ -165,8 +168,8 @@ struct {
 } shadow_owners SEC(".maps");
 
 /*
- * The commands for the next run of the program weir_order. The map is small, so that a run delays packets only briefly.
- * Writer: user space.
+ * The flow table commands that user space passes to the next run of the BPF program weir_order. The map is small,
+ * because packets are delayed while that program runs. Writer: user space.
  */
 #define FLOW_ORDERS 128
 struct {
@@ -178,8 +181,8 @@ struct {
 } flow_orders SEC(".maps");
 
 /*
- * The scratch memory of the program weir_order. The program cannot use the per-CPU scratch map, because a packet may
- * interrupt the program and overwrite that map.
+ * The scratch memory of weir_order, the BPF program that runs flow table commands from user space. It cannot use the
+ * per-CPU scratch map, because packet processing may interrupt it and overwrite that map.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
@@ -188,7 +191,10 @@ struct {
 	__type(value, struct scratch);
 } order_scratch SEC(".maps");
 
-/* Flow events for user space, which polls every few milliseconds. Waking the reader would add 765 ns to a packet. */
+/*
+ * Flow events for user space. The reader polls every few milliseconds, because waking it for an event would add 765 ns
+ * to the processing of a packet.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_RINGBUF);
 	__uint(max_entries, 4194304);

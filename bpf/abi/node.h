@@ -15,10 +15,19 @@ enum link_flag {
 	LINK_REDIRECT = 1, /* the interface accepts frames that XDP redirects */
 	LINK_SCATTERED = 2, /* the interface also accepts multi-buffer XDP frames */
 	LINK_STACKED = 4, /* the interface is a VLAN device, a bridge or a bond, and so receives its packets through other interfaces */
-	LINK_UNTAGS = 8, /* the NIC strips VLAN tags before XDP runs, and this interface or its bond has VLAN devices */
+	/*
+	 * XDP may mistake a VLAN's frame for an untagged frame. The flag is set if the NIC strips VLAN tags before XDP
+	 * runs, and this interface or its bond has VLAN devices.
+	 */
+	LINK_UNTAGS = 8,
 	LINK_OURS = 16, /* one of our XDP programs is attached to the interface */
-	LINK_TRANSLATES = 32, /* the program weir_egress is attached; it translates the replies that the kernel sends through the interface */
-	LINK_STANDBY = 64, /* the interface is an inactive bond member; its frames can be ignored, because the switch floods the same frames to the active member */
+	/* The program weir_egress is attached. It applies NAT to replies that the kernel sends on this interface. */
+	LINK_TRANSLATES = 32,
+	/*
+	 * The interface is an inactive bond member. Its frames can be ignored, because they are duplicates: the switch
+	 * floods the same frames to the active member.
+	 */
+	LINK_STANDBY = 64,
 };
 
 /* The properties of a network interface. The map's key is the interface index. */
@@ -31,7 +40,11 @@ WEIR_ASSERT_SIZE(struct link, 8);
 /* An interface that no longer has listeners. Our programs stay attached to it only to serve existing connections. */
 struct retiring_link {
 	__u32 interface;
-	__u32 proxy; /* the data path looks up only the entry with the value 0; other entries store the IDs of the proxies that used the interface, so that the IDs survive a restart */
+	/*
+	 * A proxy ID, or 0. The data path looks up only the key with 0 here. The map also has a key for each proxy that
+	 * used the interface, so that user space can recover these IDs after a restart.
+	 */
+	__u32 proxy;
 };
 WEIR_ASSERT_SIZE(struct retiring_link, 8);
 
@@ -69,9 +82,9 @@ enum settings_flag {
 	SETTINGS_PROVEN_SOURCES = 16, /* with LIMIT_SOURCES: only completed handshakes count against the limit */
 	SETTINGS_PROVEN_TARGETS = 32, /* with LIMIT_TARGETS: only completed handshakes count against the limit */
 	SETTINGS_KEYED = 64, /* select targets with a keyed hash, using settings.hash_key */
-	SETTINGS_PROTECT = 128, /* drop clients' packets that go straight to targets, see output/guard.h */
+	SETTINGS_PROTECT = 128, /* drop client packets addressed to a target instead of a VIP, see output/guard.h */
 	SETTINGS_LIMIT_CONNECTIONS = 256, /* some target has :max-connections */
-	SETTINGS_RETIRING = 512, /* the map retiring_links has entries */
+	SETTINGS_RETIRING = 512, /* some interface has lost its listeners and is in the map retiring_links */
 };
 
 /*
@@ -90,17 +103,31 @@ struct settings {
 	__u32 udp_timeout;
 	__u32 syn_timeout;
 	__u32 closing_timeout;
-	__u32 max_flows;	  /* the limit for this node's own flows; the same limit applies separately to flows replicated from peers */
-	__u32 high_watermark;	  /* when the table has this many flows, no more UDP flows are confirmed; when it has this many TCP flows, a client's RST expires its flow early */
+	/* The maximum number of this node's own flows. The table can also hold this many replicas of peers' flows. */
+	__u32 max_flows;
+	/*
+	 * The number of flows at which the table counts as nearly full. With this many flows in total, no UDP or DSR
+	 * (direct server return) flows are added. With this many flows other than UDP and DSR, a client's RST is
+	 * trusted and expires its flow early.
+	 */
+	__u32 high_watermark;
 	__u32 trace_until;   /* packets are traced until this time, see trace.h; 0: tracing is off */
 	__u32 replicates;    /* nonzero if this node replicates its flows to peers; FINs and RSTs are then reported as EVENT_CLOSE_FLAGS */
-	__u32 no_vips[4]; /* a 128-bit filter; the XOR of an address's bytes selects a bit; if that bit is set, the address has never been a VIP or a NAT source address */
+	/*
+	 * A 128-bit bitmap that quickly rules out addresses. The XOR of an address's bytes selects one bit. A set bit
+	 * means that the address has never been a VIP or a NAT source address.
+	 */
+	__u32 no_vips[4];
 	__u32 source_rate; /* with SETTINGS_LIMIT_SOURCES: a client's new connections per second */
 	__u32 source_burst; /* the size of a client's token bucket */
 	__u32 target_rate; /* with SETTINGS_LIMIT_TARGETS: a target's new connections per second */
 	__u32 target_burst;
 	__u32 expiry_paused_until;	  /* no flows expire until this time, because they are being copied to other maps; 0: expiry is not paused */
-	__u32 port_sets;  /* the number of sets in the index of source ports; 0: there is no index */
+	/*
+	 * The number of buckets ("sets") in the hash table that finds a flow by its NAT source port, see
+	 * flow/port_index.h. It is 0 if that table does not exist.
+	 */
+	__u32 port_sets;
 	__u64 ranges;	  /* bit n is set if some listener's port range overlaps the ports from 1024 * n to 1024 * n + 1023 */
 	__u64 hash_key[2]; /* with SETTINGS_KEYED: the secret key for target selection, the same on all nodes of a cluster */
 	__u64 namespace;  /* the cookie of the daemon's network namespace */
@@ -108,7 +135,11 @@ struct settings {
 	__u32 ports_count;
 	__u32 port_share;  /* this node uses only the source ports for which port % port_shares == port_share */
 	__u32 port_shares;
-	__u32 route_interface; /* the index of a dummy interface that has IP forwarding enabled; route lookups use it if the real interface has forwarding disabled (output/next_hop.h); 0: none */
+	/*
+	 * The index of a dummy interface that has IP forwarding enabled, or 0. bpf_fib_lookup() fails for an interface
+	 * with forwarding disabled, so output/next_hop.h repeats the lookup with the dummy interface.
+	 */
+	__u32 route_interface;
 	__u32 proxy_options;   /* nonzero if the map "proxy_options" has elements */
 	__u32 tcp_retention; /* an idle flow is kept at least this long, while the table has spare capacity */
 	__u32 udp_retention;
@@ -122,7 +153,11 @@ WEIR_ASSERT_SIZE(struct settings, 296);
  */
 struct waiting_line {
 	__u32 interface; /* the veth interface that fragments are sent to; 0: there is no queue */
-	__u32 fragments; /* the number of queued packets, including TCP segments that wait for a PROXY header; user space resets the number when it creates the veth pair */
+	/*
+	 * The number of queued packets. TCP segments count too: they wait here until the target has acknowledged the
+	 * PROXY header. User space resets the number when it creates the veth pair.
+	 */
+	__u32 fragments;
 	__u32 seen;	 /* when a fragment was last queued */
 };
 WEIR_ASSERT_SIZE(struct waiting_line, 12);
@@ -130,7 +165,7 @@ WEIR_ASSERT_SIZE(struct waiting_line, 12);
 enum event_type {
 	EVENT_OPENED = 1,
 	EVENT_CLOSED = 2,
-	EVENT_CLOSE_FLAGS = 3, /* a FIN or an RST was seen, or later traffic has cleared FLOW_RESET */
+	EVENT_CLOSE_FLAGS = 3, /* a FIN or an RST was seen, or traffic after an RST has cleared the flag FLOW_RESET */
 	EVENT_PROBE_DUE = 4,   /* asks user space to send keepalive probes, see flow/probe.h; this event is written even without SETTINGS_EVENTS */
 };
 
@@ -145,15 +180,19 @@ struct event {
 	__be16 vip_port;
 	__u32 target;
 	__u32 proxy;
-	__u32 duration;	 /* jiffies from the confirmation to the last packet */
+	__u32 duration; /* jiffies from when the flow was established to its last packet */
 	__u32 idle;	 /* jiffies from the last packet to this event; a flow that times out is reported long after its last packet */
 	__u32 handshake; /* EVENT_OPENED: microseconds from the SYN to the SYN-ACK, or 0 if unknown; 0 for other events */
 	__u8 type;	 /* enum event_type */
 	__u8 protocol;
 	__u8 family;
 	__u8 flags; /* enum flow_flag */
-	__u32 offset; /* flow.sequence_offset for a MODE_SPLICED flow; otherwise 0 */
-	__u8 scales;  /* scales, mode and source_port are as in struct flow */
+	/*
+	 * The offset that is added to the target's TCP sequence numbers. It is nonzero only if this host answered the
+	 * client's SYN itself and connected to the target later (MODE_SPLICED).
+	 */
+	__u32 offset;
+	__u8 scales; /* the TCP window scales; this field and the next two are copied from struct flow */
 	__u8 mode;
 	__be16 source_port;
 	__be32 source[4]; /* if source_port is set: the source address that the target sees */
@@ -164,16 +203,21 @@ WEIR_ASSERT_SIZE(struct event, 128);
 /* The state of the expiry timer. The timer scans the flow table, a few buckets (a "slice") per run. */
 struct expiry {
 	struct bpf_timer timer;
-	__s64 flows;	 /* the number of this node's own flows, each counted from its confirmation until its record is freed */
-	__s64 datagrams; /* the number of flows whose client address could be forged (is_forgeable()); they are included in "flows" */
+	__s64 flows; /* the number of this node's own flows; a flow counts from when it is established until freed */
+	/* How many of "flows" use UDP or direct server return. Their client addresses could be forged. */
+	__s64 datagrams;
 	__u64 expired;	 /* flows that were freed since the map was created */
 	__u64 slices;	 /* how often the timer has fired */
 	__u64 rounds;	 /* how often the whole table has been scanned */
-	__u32 half_open; /* the number of unconfirmed flows that the last complete scan found */
-	__u32 counting;	 /* the number of unconfirmed flows that the current scan has found so far */
+	__u32 half_open; /* the number of half-open flows that the last complete scan found */
+	__u32 counting; /* the number of half-open flows that the current scan has found so far */
 	__u32 cursor;	 /* the next bucket to scan */
 	__u32 jiffies;	 /* the time of the timer's last run; user space uses it as a clock, because it cannot read jiffies */
-	__s64 unmarked;	 /* the number of buckets that remain to be scanned for ORDER_PROBE_ALL, which schedules keepalive probes for idle TCP flows */
+	/*
+	 * The number of buckets in which the timer must still mark TCP flows for keepalive probes. The user-space
+	 * command ORDER_PROBE_ALL sets it to the number of buckets in the table.
+	 */
+	__s64 unmarked;
 };
 WEIR_ASSERT_SIZE(struct expiry, 80);
 

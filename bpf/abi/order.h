@@ -14,8 +14,8 @@
 #define SHADOW_OWNERS 256
 
 /*
- * Identifies a peer that replicates its flows to this node. The element is written before the peer's first flow is
- * stored, and survives restarts.
+ * Identifies a peer that replicates its flows to this node. This map entry is written before the peer's first flow is
+ * stored. The entry survives restarts.
  */
 struct shadow_owner {
 	__u64 table;   /* the id that the peer reports for its flow table; 0: not known */
@@ -46,7 +46,7 @@ enum order_work {
 enum order_result {
 	ORDER_ABSENT = 0,  /* the flow is not in the table, or its owner differs from the owner in the command */
 	ORDER_DONE = 1,
-	ORDER_KEPT = 2,    /* this node already owns the flow; ORDER_CLAIM then removes the replica */
+	ORDER_KEPT = 2,    /* this node keeps its own copy of the flow; ORDER_CLAIM removes the peer's replica */
 	ORDER_REFUSED = 3, /* the table has no space for the flow; ORDER_CLAIM then leaves the replica in place */
 	ORDER_UNKNOWN = 4, /* this node does not have the flow's target, so the replica is stored but cannot be taken over */
 	ORDER_OUTDATED = 5, /* the flow was not stored, because another peer owns a newer connection from the same client port */
@@ -62,26 +62,30 @@ struct flow_order {
 	__be16 target_port;
 	__u8 protocol;
 	__u8 family;
-	__u32 age;     /* jiffies since the flow was confirmed */
+	__u32 age;     /* jiffies since the flow was confirmed (accepted as established) */
 	__u32 idle;    /* jiffies since the flow's last packet */
 	__u8 owner;
 	__u8 proxy[3];
 	__u8 work;     /* enum order_work */
 	__u8 result;   /* enum order_result, written by the program */
 	__u8 heir;     /* for ORDER_TURN: the peer that becomes the flow's owner */
-	__u8 scales;   /* scales, source_port, source and mode are as in struct flow */
+	__u8 scales;   /* this field and the next three are copies of the fields in struct flow */
 	__be16 source_port;
 	__u8 source;
 	__u8 mode;
-	/* The remaining fields are for ORDER_ADOPT, unless noted otherwise. */
+	/* Only ORDER_ADOPT uses the fields below, unless a field's comment names other commands. */
 	__u8 state;
-	__u8 flags;    /* enum flow_flag; ORDER_ADOPT uses all flags; other commands use only FLOW_CLOSE_FLAGS, and ORDER_REMOVE also uses FLOW_DELETED */
+	/*
+	 * Bits of enum flow_flag. Every command uses FLOW_CLOSE_FLAGS. ORDER_REMOVE also uses FLOW_DELETED.
+	 * ORDER_ADOPT uses all bits.
+	 */
+	__u8 flags;
 	__u8 answered;
 	__u8 pad;
 	__u32 index;   /* the target's index */
 	union {
 		__u32 acknowledgment;  /* the value of flow.acknowledgment */
-		__u32 sequence_offset; /* the value of flow.sequence_offset; used by all commands, but only if "scales" is not 0 */
+		__u32 sequence_offset; /* all commands: flow.sequence_offset of a TCP-spliced flow (scales != 0) */
 	};
 	__u32 first_sequence; /* for a half-open flow: the sequence number of the client's first byte, see mode/proxy_protocol.h */
 	struct tunnel tunnel; /* the value of flow.tunnel; used by all commands */

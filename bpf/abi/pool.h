@@ -15,10 +15,10 @@
  * line.
  */
 struct load {
-	__s32 active;	  /* open connections, see is_open() in flow/state.h */
+	__s32 active;	  /* the number of open connections, see is_open() in flow/state.h */
 	__u32 limit;	  /* the target's :max-connections, written by user space; 0: no limit */
 	__u32 second;	  /* the time of the last SYN, in seconds */
-	__s32 pending[2]; /* counts of incomplete handshakes, by start time: [0] is for the time in the field "second", and [1] is for the second before */
+	__s32 pending[2]; /* incomplete handshakes that began at time "second" ([0]) and at "second" - 1 ([1]) */
 	__u32 pad[11];
 };
 WEIR_ASSERT_SIZE(struct load, 64);
@@ -56,7 +56,7 @@ WEIR_ASSERT_SIZE(struct persistence_key, 24);
 struct persistence {
 	__be32 address[4];
 	__be16 port;   /* the server port of the client's latest connection */
-	__u16 family;  /* the server's address family; 0: an operator has cleared the entry */
+	__u16 family;  /* the server's address family, or 0 if an operator has cleared the entry */
 	__u32 since;   /* when the client's latest connection began, or when an operator cleared the entry */
 	__u32 expires;
 	__u32 changed; /* the time of the last change on this node, used for replication */
@@ -64,8 +64,8 @@ struct persistence {
 WEIR_ASSERT_SIZE(struct persistence, 32);
 
 /*
- * Caches the target of a new client. The cache is needed because the client gets no persistence entry until a handshake
- * completes.
+ * Caches the target that was chosen for a new client's first connection. The client gets a persistence entry only when
+ * a handshake completes. Until then, this cache sends the client's simultaneous connections to the same target.
  */
 struct first_choice {
 	__u32 client; /* a hash of the client's struct persistence_key */

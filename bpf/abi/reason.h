@@ -20,15 +20,16 @@
  * - PASSED: the kernel gets the packet unchanged.
  * - PASSED_REWRITTEN: the kernel gets it translated, and does what a router does (ARP, ICMP, options, fragmentation).
  * - FORWARDED: it is sent as usual, and the reason is only counted.
- * - DROPPED: it is discarded, and for some reasons answered with an RST or an ICMP error.
- * - DROPPED_ELSEWHERE: reported as DROPPED, but only counted. refuse() never gets this reason, and is_drop() is false.
- * - TAKEN: delayed binding has consumed it, see sni/bind.h.
+ * - DROPPED: it is discarded, and for some reasons answered with an RST or an ICMP error (TOO_BIG, for example).
+ * - DROPPED_ELSEWHERE: operators see it as DROPPED, but the reason is only a counter and does not itself cause the
+ *   drop. It is never passed to refuse(), and is_drop() returns false for it.
+ * - TAKEN: SNI routing has consumed it. SNI routing answers the client itself until it has a target, see sni/bind.h.
  *
  * To add a reason, append a row here and another in docs/reasons.md. AbiCheckTest prints the new ABI hash. Never
  * renumber a reason.
  */
 #define REASONS(X) \
-	/* The normal case, which is not counted here. */ \
+	/* The packet was forwarded normally. This reason is never counted. */ \
 	X(NONE, 0, FORWARDED, HARMLESS, "Forwarded normally.") \
 	/* Neither IPv4 nor IPv6. */ \
 	X(NOT_IP, 1, PASSED, HARMLESS, "Protocols other than IP. Passed on unchanged.") \
@@ -44,7 +45,7 @@
 	X(FRAGMENT_UNKNOWN, 6, PASSED, HARMLESS, "Fragments whose first fragment was not seen. If there are many, first fragments take another path.") \
 	/* An ICMP error that matches none of our flows. */ \
 	X(ICMP_UNMATCHED, 7, PASSED, HARMLESS, "ICMP errors that match no connection. Passed on unchanged.") \
-	/* Broadcast or multicast, which a listener without an address ignores. */ \
+	/* The packet is a broadcast or multicast. A listener without a VIP accepts only unicast destinations. */ \
 	X(NOT_UNICAST, 8, PASSED, HARMLESS, "Broadcasts and multicasts. Passed on unchanged.") \
 	/* The packet is addressed to a listener, but neither opens a connection nor belongs to one. */ \
 	X(NO_FLOW, 9, PASSED, HARMLESS, "Packets that belong to no connection. Passed on unchanged.") \
@@ -68,37 +69,37 @@
 	X(REPLY_TTL_EXCEEDED, 18, PASSED, HARMLESS, "A traceroute, or a routing loop behind the targets.") \
 	/* The packet has IPv4 options or a hop-by-hop header, which the kernel must process. */ \
 	X(IP_OPTIONS, 19, PASSED_REWRITTEN, HARMLESS, "Packets with IP options. The kernel forwards them, which is slower.") \
-	/* The packet has two VLAN tags, and only the kernel can find their VLAN device. */ \
+	/* The packet has two VLAN tags (QinQ). Only the kernel can find the VLAN interface for such a packet. */ \
 	X(VLAN, 20, PASSED_REWRITTEN, HARMLESS, "VLAN-tagged packets. The kernel forwards them, which is slower.") \
-	/* A link-local target; TC selects the interface, and the kernel resolves the neighbour. */ \
+	/* The target has a link-local address. The TC program picks the interface; the kernel adds the MACs. */ \
 	X(LINK_LOCAL, 21, PASSED_REWRITTEN, HARMLESS, "Packets to a link-local target. The kernel forwards them, which is slower.") \
-	/* A connection that began elsewhere was adopted mid-stream, with a target selected by hash. */ \
+	/* The node adopted a connection mid-stream, without seeing its SYN, and chose the target by hash. */ \
 	X(PICKED_UP, 22, FORWARDED, HARMLESS, "Connections that began elsewhere were adopted: normal after a failover or a longer stop.") \
-	/* The table is full, so the packet's flow could not be confirmed. */ \
+	/* The flow table is full, so the packet's flow stays unconfirmed, which means that it can be evicted. */ \
 	X(TABLE_FULL, 23, FORWARDED, WARN, "The flow table is full, so the records of new connections can be evicted: raise :max-connections, or shorten the timeouts. UDP may use half of the table.") \
 	/* The packet's new flow evicted a half-open flow that had not timed out. */ \
 	X(HALF_OPEN_EVICTED, 24, FORWARDED, WARN, "A SYN flood, or more concurrent handshakes than the flow table can hold.") \
-	/* A reply failed the reverse path check, so it does not change its flow. */ \
+	/* A reply did not arrive on the interface that leads to its target, so it does not update the flow. */ \
 	X(REPLY_UNPROVEN, 25, FORWARDED, WARN, "Replies arrive on another interface than the route to the target uses: make the routing symmetric.") \
 	/* All targets of the group have weight zero, or the flow's target was removed. */ \
 	X(NO_TARGET, 26, DROPPED, BAD, "All weights of the group are zero, or the target was removed: see the reasons in the table of targets.") \
 	/* The group has targets, but none in the client's address family. */ \
 	X(NO_TARGET_OF_FAMILY, 27, DROPPED, BAD, "The group has no target of the clients’ address family (IPv4 or IPv6): add one.") \
-	/* Replies would be ambiguous, because this client port already reaches each candidate target through another VIP. */ \
+	/* Replies would be ambiguous: this client port already reaches every candidate target via another VIP. */ \
 	X(REPLY_TAKEN, 28, DROPPED, BAD, "A client uses one port for two listeners, and no other target is free. It is served once the first connection ends.") \
-	/* The target is link-local, and either its interface is gone or the packet would need the kernel's stack. */ \
+	/* A link-local target's interface is gone, or the packet is too big or has IP options or two VLAN tags. */ \
 	X(LINK_UNREACHABLE, 29, DROPPED, BAD, "A link-local target’s interface is gone, or does not accept these packets.") \
-	/* The kernel refused a write, and the packet may be half translated. */ \
+	/* The kernel refused to modify the packet, so the packet may be only partly translated. */ \
 	X(REWRITE_FAILED, 30, DROPPED, BAD, "The kernel refused to modify a packet: report this as a bug.") \
 	/* The client opens connections faster than :per-source allows. */ \
 	X(SOURCE_LIMITED, 31, DROPPED, WARN, "A client exceeds the per-source limit of :rate-limits.") \
 	/* The rate of new connections to the target exceeds :per-backend. */ \
 	X(TARGET_LIMITED, 32, DROPPED, WARN, "New connections to a target exceed :rate-limits.") \
-	/* The client is itself the only target, or has a loopback address. */ \
+	/* No target can answer: the only target is the client itself, or the client has a loopback address. */ \
 	X(OWN_CLIENT, 33, DROPPED, WARN, "No target can answer these clients: they are the only target themselves, or use a loopback address.") \
 	/* An operator or :on-unhealthy has ended the packet's connection; both ends get an RST. */ \
 	X(ENDED, 34, DROPPED, HARMLESS, "Segments of connections that were deleted or reset on purpose. Both ends get an RST.") \
-	/* The packet came from the network with a loopback address, or with so many VLAN tags that its addresses cannot be checked. */ \
+	/* A packet from the network has a loopback address, or enough VLAN 0 tags to hide one from the parser. */ \
 	X(LOOPBACK, 35, DROPPED, WARN, "Packets from the network with a loopback address: they are forged.") \
 	/* A client bypassed the VIP and addressed a protected target directly. */ \
 	X(PROTECTED, 36, DROPPED, WARN, "Hosts tried to reach targets directly, bypassing the listeners.") \
@@ -112,17 +113,17 @@
 	X(PROMOTED, 40, FORWARDED, HARMLESS, "Connections taken over from a peer: normal after a failover.") \
 	/* The frame is for another host's MAC. */ \
 	X(OTHER_STATION, 41, PASSED, HARMLESS, "Frames for another host’s MAC address, seen through promiscuous mode or flooding. Passed on unchanged.") \
-	/* A reply that only the stack can send; it is translated at egress. */ \
+	/* A reply needs the kernel's network stack. It is translated later, on the outgoing interface. */ \
 	X(REPLY_BY_STACK, 42, PASSED, HARMLESS, "Replies with IP options, VLAN tags or no direct path. The kernel forwards them, which is slower.") \
 	/* XDP redirected the packet to a NIC that refused it, see weir_lost.bpf.c. */ \
 	X(REDIRECT_LOST, 43, DROPPED_ELSEWHERE, WARN, "A NIC did not accept frames: its queue is full, or it refuses them. Check its ring sizes.") \
-	/* There is no usable target (NO_TARGET, NO_TARGET_OF_FAMILY or OWN_CLIENT), and the client got an RST or ICMP error. */ \
+	/* The client got an RST or ICMP error because of NO_TARGET, NO_TARGET_OF_FAMILY or OWN_CLIENT. */ \
 	X(REJECTED, 44, DROPPED_ELSEWHERE, BAD, "No target is available, so the clients were refused: see the reasons in the table of targets.") \
-	/* A fragment arrived before its datagram's first fragment, and was queued until that arrived. */ \
+	/* A fragment overtook its datagram's first fragment, and was queued until the first fragment arrived. */ \
 	X(FRAGMENT_EARLY, 45, FORWARDED, HARMLESS, "Fragments that arrived before their first fragment and were held: the network reorders packets.") \
 	/* The flow table's buckets for this client address and port are full, and none of their flows can be evicted. */ \
 	X(NO_ROOM, 46, DROPPED, BAD, "Refused, because the flow table had no record to evict: raise :max-connections.") \
-	/* SNI routing cannot process the segment now; the sender will retransmit it. */ \
+	/* SNI routing dropped a segment, for example an early or damaged one. The sender will retransmit it. */ \
 	X(HELLO_DROPPED, 47, DROPPED, HARMLESS, "Early or damaged packets of connections that were waiting for their target. The client retransmits them.") \
 	/* The packet has no flow, and its listener cannot adopt connections mid-stream; the client gets an RST. */ \
 	X(CONNECTION_UNKNOWN, 48, DROPPED, WARN, "Packets of unknown connections to a proxy with SNI routes. The clients were reset.") \
@@ -130,7 +131,7 @@
 	X(TARGET_SILENT, 49, DROPPED, BAD, "Hellos were read, but no target answered in time: see the health of the routes’ targets.") \
 	/* This host answered a SYN itself, because the listener has SNI routes. */ \
 	X(SYN_ANSWERED, 50, TAKEN, HARMLESS, "New connections to a proxy with SNI routes. Far more of these than hellos indicate a SYN flood.") \
-	/* SNI routing consumed a packet, other than a SYN, of a connection that waits for its target. */ \
+	/* SNI routing consumed a non-SYN packet of a connection that is not yet connected to a target. */ \
 	X(HELLO_TAKEN, 51, TAKEN, HARMLESS, "Packets of connections that are waiting for their target. A few per connection are normal.") \
 	/* The ClientHello could not be read, and the listener has :when-no-name :reject; the client gets an RST. */ \
 	X(HELLO_REJECTED, 52, DROPPED_ELSEWHERE, HARMLESS, "Clients sent no readable hello in time, and were reset because of :when-no-name :reject.") \
@@ -138,23 +139,23 @@
 	X(NO_SOURCE_PORT, 53, DROPPED, BAD, "All source ports to a target are in use: add an address to :source-addresses.") \
 	/* A full NAT or DSR packet has no route, or has a route that only the kernel's stack can use. */ \
 	X(UNROUTABLE, 54, DROPPED, BAD, "In full NAT or direct server return, the data path has no usable route to the target or client.") \
-	/* A full NAT or DSR packet exceeds the path MTU, and the sender gets an ICMP error; also counts ICMP errors that report an MTU below SHARED_MTU_MIN. */ \
+	/* A full NAT or DSR packet exceeds the path MTU, or an ICMP error reports an MTU below SHARED_MTU_MIN. */ \
 	X(TOO_BIG, 55, DROPPED, HARMLESS, "Packets in full NAT or direct server return that exceed the path MTU. The senders got an ICMP error.") \
 	/* The TTL of a full NAT or DSR packet has run out; the sender gets an ICMP error. */ \
 	X(TTL_EXPIRED, 56, DROPPED, HARMLESS, "Packets in full NAT or direct server return whose TTL expired here. The senders got an ICMP error.") \
-	/* The packet could reach the target before the PROXY header, or instead of that header. */ \
+	/* The PROXY protocol header must reach the target first, and this packet could overtake or bypass it. */ \
 	X(HEADER_PENDING, 57, DROPPED, HARMLESS, "Packets that would have reached the target before the PROXY header, or opened a connection without it. They are retransmitted.") \
 	/* The packet's flow may appear shortly, because another CPU is inserting it or an upgrade is copying it. */ \
 	X(FLOW_PENDING, 58, DROPPED, HARMLESS, "Packets whose connection was just being stored or moved. They are retransmitted.") \
-	/* During a flood, a SYN was answered with a challenge to verify its source address; also counts the client's RST in response. */ \
+	/* During a flood, a SYN got a challenge ACK to verify its source. The client's RST reply counts too. */ \
 	X(SYN_CHALLENGED, 59, DROPPED, WARN, "During a SYN flood, clients must prove their address before they get a source port. Real clients do so at once.") \
-	/* The client sent the packet before the SYN-ACK, so it could reach an older connection on the same source port. */ \
+	/* A client packet came before the SYN-ACK. It could reach an old connection on the full NAT source port. */ \
 	X(BEFORE_HANDSHAKE, 60, DROPPED, HARMLESS, "Client packets before the end of the handshake, which could reach an earlier connection with the same source port.") \
 	/* An :allow or :deny list refuses the client. */ \
 	X(DENIED, 61, DROPPED, HARMLESS, "New connections blocked by :allow or :deny.") \
 	/* Every eligible target has reached its :max-connections. */ \
 	X(TARGET_FULL, 62, DROPPED, WARN, "New connections found no target below its :max-connections: raise it, or add a target.") \
-	/* A target has refused a SYN, which can be retried on another target. */ \
+	/* A target refused a SYN. The connection can be retried on another target. */ \
 	X(SYN_REFUSED, 63, DROPPED, WARN, "Targets refused new connections, which then went to others: see which target is down.") \
 	/* A SYN goes to another target, because the previous one refused it or did not answer. */ \
 	X(RETRIED, 64, FORWARDED, WARN, "New connections were retried on another target after a refusal or timeout, as :retries allows.")

@@ -11,8 +11,8 @@
 /* clang-format off */
 
 /*
- * A parsed packet. It stores offsets instead of pointers, because with pointers the verifier would check the rest of
- * the program once for each path through the headers.
+ * A parsed packet. It stores offsets instead of pointers. With pointers, the BPF verifier would check the rest of the
+ * program again for each possible combination of headers.
  */
 struct packet {
 	struct flow_key key;
@@ -25,13 +25,14 @@ struct packet {
 	__u8 flags;	       /* enum packet_flag */
 	__u8 tcp_flags;
 	__u8 ttl;	       /* the IPv4 TTL or the IPv6 hop limit */
-	__u8 egress;	       /* true at the egress hook, where the kernel has already routed the packet and only replies are translated */
+	/* true at the egress hook. There the packet is already routed, and Weir translates only replies */
+	__u8 egress;
 	__u8 transport_length; /* the length of the transport header, if parse_any() has read it */
 	__u16 gso_size;	       /* with PACKET_GSO: the payload size of each segment */
 };
 WEIR_ASSERT_SIZE(struct packet, 64);
 
-/* The preferred ("home") position in the flow table for the flows of one client address and port. */
+/* The preferred position of a flow in the flow hash table. It is computed from the client's address and port. */
 struct flow_home {
 	__u32 bucket;
 	__u16 tag;
@@ -42,15 +43,23 @@ WEIR_ASSERT_SIZE(struct flow_home, 8);
 /* A working copy of a flow. Before a lookup it holds the key, and afterwards a copy of the record that was found. */
 struct flow_entry {
 	struct flow flow;
-	struct flow_addresses addresses; /* the full addresses; unlike in the table, they are filled in for IPv4 too */
+	/* the full addresses, always set; the flow table stores them only for flows with an IPv6 address */
+	struct flow_addresses addresses;
 	struct flow_home home;
-	__s32 id;	 /* the likely id of the record; lookups try it first */
-	__u16 states;	 /* a bit mask of enum flow_state; a clear bit means that the client has no record in that state, so a lookup can skip the state */
+	__s32 id;	 /* a hint: the likely id of the flow's record in the flow table; lookups try this id first */
+	/*
+	 * a hint: the states that this client's records may be in, one bit per enum flow_state; lookups skip other
+	 * states
+	 */
+	__u16 states;
 	__u16 direction; /* the enum direction of the packet that the key was built from */
 };
 WEIR_ASSERT_SIZE(struct flow_entry, 144);
 
-/* The rewrite of a packet's source or destination. A delta is a one's complement sum, see packet/checksum.h. */
+/*
+ * How to rewrite a packet's source or destination. The deltas are checksum adjustments, as one's complement sums; see
+ * packet/checksum.h.
+ */
 struct end_rewrite {
 	__be32 address[4];
 	__be16 port;
@@ -73,7 +82,10 @@ struct rewrite {
 	struct tunnel tunnel;
 	__u32 proxy;
 	__u32 direction;       /* enum direction */
-	__u32 header_shift;    /* the PROXY header's length, by which sequence numbers are shifted, see mode/proxy_protocol.h */
+	/*
+	 * the length of the inserted PROXY header; TCP sequence numbers shift by this much, see mode/proxy_protocol.h
+	 */
+	__u32 header_shift;
 };
 WEIR_ASSERT_SIZE(struct rewrite, 112);
 
@@ -89,11 +101,12 @@ WEIR_ASSERT_SIZE(struct quote, 48);
 /* The Maglev table of a new flow's group, and the flow's slot in that table. */
 struct choice {
 	struct group slice;
-	__u32 slot; /* the slot's index within the table, counted from slice.offset */
+	__u32 slot; /* the slot's index in the Maglev table, which starts at slice.offset */
 	__u32 group;
 	__u16 is_by_client; /* the slot was chosen by the client's address alone */
-	__u16 has_turn;	    /* round robin has chosen the slot, see select/pool.h */
-	__u32 client;	    /* the key of the client's entry in the cache "first_choices"; 0 unless the client still lacks a persistence entry */
+	__u16 has_turn;	    /* true if round robin chose the slot, see select/pool.h */
+	/* the client's key in the cache "first_choices" while it has no session persistence entry yet; otherwise 0 */
+	__u32 client;
 };
 WEIR_ASSERT_SIZE(struct choice, 24);
 
@@ -101,17 +114,25 @@ struct scratch {
 	struct packet packet;
 	struct flow_entry entry;
 	struct rewrite rewrite;
-	__u64 word;   /* the first 8 bytes (client, state and flags) of the confirmed flow's record at the time of the lookup */
-	__s32 id;     /* the id of the packet's confirmed flow, or NO_FLOW */
+	/* a snapshot of the first 8 bytes (client, state and flags) of the flow record "id", taken at the lookup */
+	__u64 word;
+	/* the id of the packet's flow if that flow is confirmed (established, closing or silent); otherwise NO_FLOW */
+	__s32 id;
 	union {
-		__u16 reason;	/* enum reason: why the packet is refused; with STEP_RESELECT, this reason applies only if no other target is found */
-		__u16 obstacle; /* enum reason, set with STEP_SEND: why the packet cannot be redirected straight to its next hop */
+		/*
+		 * enum reason: why the packet is refused. STEP_RESELECT tries another target first, and refuses only if
+		 * there is none
+		 */
+		__u16 reason;
+		/* enum reason, set with STEP_SEND: why the packet cannot be redirected straight to its next hop */
+		__u16 obstacle;
 	};
 	__u8 may_be_request;	  /* judging by its destination, the packet may come from a client */
 	__u8 may_be_reply;	  /* judging by its source port, the packet may come from a target */
 	struct service service;	  /* a copy of the listener for which a new flow is being opened */
 	struct choice choice;
-	struct flow_entry shadow; /* holds the replica of a peer's flow while the field "entry" is used for a second lookup */
+	/* a second working copy for when "entry" is in use, e.g. for a shadow (a replica of a peer's flow) */
+	struct flow_entry shadow;
 	struct quote quote;
 	struct port_choice ports;
 };

@@ -31,20 +31,21 @@ WEIR_ASSERT_SIZE(struct range_key, 28);
 #define RANGE_BITS 176 /* the number of bits before the port in struct service_key */
 
 /*
- * Bits of service.flags and route.flags. This enum is not part of the ABI hash, so versions with different flags share
- * their maps. Append new flags, never reuse a bit, and let an unset flag mean the previous behavior.
+ * Bits of service.flags and route.flags. A new flag does not change the ABI hash, so an upgraded Weir reuses the maps
+ * that the older version wrote. Therefore append new flags, never reuse a bit, and let an unset flag mean the previous
+ * behavior.
  */
 enum service_flag {
 	SERVICE_ROUTES = 1,	/* the listener has routes that select a target group by the client's address */
 	SERVICE_PERSISTENT = 2, /* the client's address alone chooses the target */
-	SERVICE_HAS_VIP = 4,	/* the listener has a VIP, so it also adopts connections in mid-stream that began on another node */
-	SERVICE_SAME_PORT = 8,	/* the listener has several ports; if a target has no configured port, packets keep their destination port */
+	SERVICE_HAS_VIP = 4,	/* the listener has a VIP; it adopts connections that began on another node */
+	SERVICE_SAME_PORT = 8,	/* multi-port listener: a target without a port gets the port that the client used */
 	SERVICE_REJECT = 16,	/* :when-no-target :reject */
 	SERVICE_SNI = 32,	/* the listener is for TCP and has SNI routes */
-	SERVICE_REJECT_UNNAMED = 64, /* :when-no-name :reject */
+	SERVICE_REJECT_UNNAMED = 64, /* :when-no-name :reject, which rejects a client that sends no SNI name */
 	SERVICE_FULL_NAT = 128, /* :mode :full-nat */
 	SERVICE_HAIRPIN = 256,	/* :hairpin true */
-	SERVICE_PROXY_V1 = 512, /* TCP with :proxy-protocol */
+	SERVICE_PROXY_V1 = 512, /* send a PROXY protocol v1 header to the target; TCP only */
 	SERVICE_PROXY_V2 = 1024,
 	SERVICE_DSR = 2048,	/* :mode :dsr */
 	SERVICE_TUNNEL = 4096,	/* :encapsulation :ipip or :gue */
@@ -102,15 +103,21 @@ WEIR_ASSERT_SIZE(struct group, 8);
 
 /* The per-CPU buffer in which an RST or an ICMP error is built, see output/reject.h. */
 struct answer {
-	__u64 full_at; /* the token bucket that limits ICMP errors, see select/limit.h */
-	__u8 packet[ANSWER_LENGTHS + 120]; /* the IP packet, at most 1,280 bytes; the array is larger because the verifier bounds the length only by a bit mask */
+	__u64 full_at; /* rate limit for ICMP errors: when the token bucket will be full again, see select/limit.h */
+	/*
+	 * The IP packet, at most 1,280 bytes. The code bounds the length for the verifier with the bit mask
+	 * ANSWER_LENGTHS - 1, so the array must have room for any length that the mask allows.
+	 */
+	__u8 packet[ANSWER_LENGTHS + 120];
 };
 WEIR_ASSERT_SIZE(struct answer, 2176);
 
 /*
- * The bits of the port filter. A packet can be ours only if it goes to a listener's port or comes from a target's port,
- * so the filter saves all further lookups for other packets. Each port has four bits, in word port / 16, starting at
- * bit 4 * (port % 16). Targets that have no port of their own set the bits of port 0.
+ * The bits of the port filter, a bitmap of the ports that Weir uses. Weir handles a packet only if it goes to a
+ * listener's port or comes from a target's port. Other packets need no further map lookups.
+ *
+ * Each port has four bits, in word port / 16, starting at bit 4 * (port % 16). A target that is configured without a
+ * port sets the bits of port 0.
  */
 enum port_bit {
 	PORT_LISTENER_TCP = 1,

@@ -13,7 +13,8 @@ enum source_number {
 	SOURCE_VIP = 255, /* the source address is the flow's VIP */
 };
 
-#define PORT_RESERVED 0xffffffffu /* stored in port_slot.flow while the flow's record is being inserted */
+/* The value of port_slot.flow from the reservation of a port until its flow is in the flow table. */
+#define PORT_RESERVED 0xffffffffu
 
 /*
  * A source port that a flow uses or has used. The struct is read and written as one 64-bit word, see flow/port_index.h.
@@ -21,7 +22,11 @@ enum source_number {
 struct port_slot {
 	__u32 flow;  /* the flow's id */
 	__be16 port; /* 0: the slot was never used */
-	__u16 rest;  /* 0 unless the target has the port in TIME-WAIT; then it holds the high bits of the last sequence number, and the start time of TIME-WAIT (mode/source_port.h) */
+	/*
+	 * The port's TIME-WAIT state at the target, or 0 if there is none. The high 5 bits are the high bits of the
+	 * last TCP sequence number. The low 11 bits are the time at which TIME-WAIT began. See mode/source_port.h.
+	 */
+	__u16 rest;
 };
 WEIR_ASSERT_SIZE(struct port_slot, 8);
 
@@ -30,7 +35,11 @@ WEIR_ASSERT_SIZE(struct port_slot, 8);
 struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* incremented whenever a slot of this set is reserved */
-	__u32 proof;	    /* a hash of a client address that has answered a SYN challenge; each set remembers only its latest address, see flow/syn_challenge.h */
+	/*
+	 * A hash of the last client address that hashed to this set and answered a SYN challenge. The answer proves
+	 * that the address is not spoofed. See flow/syn_challenge.h.
+	 */
+	__u32 proof;
 };
 WEIR_ASSERT_SIZE(struct port_set, 128);
 
@@ -60,10 +69,15 @@ WEIR_ASSERT_SIZE(struct port_offer, 8);
 /* What the search for a source port has found so far. */
 struct port_choice {
 	struct port_offer cheapest;
-	struct port_offer oldest; /* the port of the half-open flow that has been idle the longest, among the ports tried so far */
+	/* Of the ports tried so far, the one whose half-open flow has been idle the longest. */
+	struct port_offer oldest;
 	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
 	__u32 sequence;		  /* the sequence number of the new flow's SYN */
-	__u32 flooded[FLOODED_TARGETS]; /* records the last time that a flood used up a target's source ports, as seen by this CPU; only this field is kept between packets */
+	/*
+	 * Marks the targets whose source ports a SYN flood has used up, as seen by this CPU. Each entry holds a
+	 * flood_mark(), which encodes the target and the time. This is the only field that is kept between packets.
+	 */
+	__u32 flooded[FLOODED_TARGETS];
 };
 WEIR_ASSERT_SIZE(struct port_choice, 88);
 

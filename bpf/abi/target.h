@@ -8,7 +8,8 @@
 /* clang-format off */
 
 /*
- * Flags in hop.interface, which otherwise holds an interface index. If either flag is set, only TC can send to the hop.
+ * hop.interface holds an interface index, combined with these flags. If either flag is set, XDP cannot send to the hop,
+ * and the TC program must do it.
  */
 #define HOP_BY_TC 0x40000000u	     /* the interface does not accept frames that XDP redirects */
 #define HOP_NO_NEIGHBOUR 0x80000000u /* the MAC is unknown: the kernel resolves it, and the next packet repeats the lookup */
@@ -25,8 +26,8 @@ struct hop {
 	__u8 destination_mac[6];
 	__u8 source_mac[6];
 	__u16 mtu;	  /* the path MTU, in bytes of the IP packet; 0: not known */
-	__u16 reason;	  /* with HOP_STACK: the enum reason why the packet must go through the kernel's stack */
-	__u32 generation; /* settings.generation at the time of the lookup */
+	__u16 reason;	  /* for HOP_STACK: why the packet must go through the kernel's stack (an enum reason) */
+	__u32 generation; /* settings.generation at the time of the lookup; the hop is stale if they differ */
 };
 WEIR_ASSERT_SIZE(struct hop, 24);
 
@@ -72,7 +73,7 @@ struct target_counters {
 	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* the packets and bytes of each proxy in the array "proxies" */
 	__u64 connections;	  /* the total number of flows that have been confirmed */
 	__s64 active;		  /* the current number of established and closing flows; for open connections, see struct load */
-	__s64 half_open;	  /* the current number of unconfirmed flows, including those in FLOW_GUEST */
+	__s64 half_open;	  /* flows now unconfirmed, even if only because the table is full (FLOW_GUEST) */
 	__u64 syns;		  /* new TCP connections sent to the target, not counting retransmissions */
 	__u64 handshakes;	  /* completed handshakes */
 	__u64 handshake_resets;	  /* SYNs that the target answered with an RST */
@@ -103,7 +104,7 @@ struct connection_counts {
 	__s64 active; /* established and closing flows */
 	__s64 open;   /* open connections, see is_open() in flow/state.h */
 	__s64 ports;  /* the number of source ports that are in use by established flows, and so are unavailable to new flows */
-	struct flow_totals traffic; /* used only if the proxy has no slot in target_counters.proxy_traffic */
+	struct flow_totals traffic; /* the proxy's traffic, if target_counters.proxy_traffic has no slot for it */
 };
 WEIR_ASSERT_SIZE(struct connection_counts, 64);
 

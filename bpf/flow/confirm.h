@@ -16,11 +16,11 @@ enum confirm_result {
 	CONFIRM_DONE,
 	CONFIRM_AFTER_CLEANUP, /* the flow can be confirmed once an obsolete record has been removed */
 	CONFIRM_ALREADY,       /* another CPU has already confirmed the flow */
-	CONFIRM_REPLY_TAKEN, /* replies would be ambiguous: this client port reaches the target through another VIP */
+	CONFIRM_REPLY_TAKEN, /* ambiguous replies: this client port already reaches the target via another VIP */
 	CONFIRM_TABLE_FULL,
 };
 
-/* Frees a half-open or replicated flow, because a flow with the same key is about to be confirmed. */
+/* Frees a half-open flow or a replica of a peer's flow. Another flow with the same key is about to be confirmed. */
 __noinline int remove_duplicate(__u32 id, __u64 word)
 {
 	const struct flow *flow = flow_at(id);
@@ -42,21 +42,21 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 {
 	if (is_in(HALF_OPEN | SHADOWED, state_of(word)))
 		remove_duplicate(id, word);
-	else /* the confirmed flow is stale, because its target has accepted a new connection */
+	else /* the old confirmed flow is stale, because its target has accepted a new connection in its place */
 		flow_change(id, word, state_of(word) == FLOW_REPLACED ? ON_FORGET : ON_END, 0);
 }
 
 struct conflicts {
 	enum confirm_result result;
-	__u32 unevictable; /* the number of records that have the entry's hash tag and cannot be evicted */
+	__u32 unevictable; /* the number of unevictable records whose hash tag equals the entry's */
 	/* With CONFIRM_AFTER_CLEANUP, these two fields hold the first 8 bytes and the id of the record to remove. */
 	__u64 obsolete_word;
 	__u64 obsolete;
 };
 
 /*
- * Returns the conflict, if any, between the record at position "way" and the entry's flow, which is about to be
- * confirmed. The parameter "word" is the record's first 8 bytes.
+ * Returns the conflict, if any, between an existing record and the entry's flow, which is about to be confirmed. "way"
+ * is the record's position in the bucket. "word" is the record's first 8 bytes, which include its state.
  */
 static __always_inline enum confirm_result conflict_with(const struct flow_bucket *bucket, __u64 way, __u64 word,
 							 const struct flow_entry *entry)
@@ -112,9 +112,9 @@ __noinline bool check_bucket_conflicts(struct flow_entry *entry, __u32 index, st
 }
 
 /*
- * The maximum number of confirmed UDP or DSR flows for one client address and port. One client port may send to every
- * port of a listener's range, and all these flows hash to the same few buckets. Without a limit, a few hundred forged
- * UDP flows would fill those buckets and lock out other clients.
+ * The maximum number of confirmed UDP or DSR flows for one client address and port. A client can send from one port to
+ * every port of a listener's range. The flow table hashes all these flows to the same few buckets. Without a limit, a
+ * few hundred forged UDP flows would fill those buckets and lock out other clients.
  */
 #define UDP_FLOWS_OF_PORT 16
 
@@ -156,18 +156,21 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 {
 	const struct expiry *expiry = expiry_find();
 
-	/* A peer's replicated flow is exempt from the limit for forgeable flows, because the peer has confirmed it. */
+	/*
+	 * Flows whose client address can be forged (UDP and DSR) have a separate limit. A replica of a peer's flow is
+	 * exempt from that limit, because the peer has already confirmed the flow.
+	 */
 	if (is_full(expiry, settings) || (is_forgeable(&entry->flow) && entry->flow.state != FLOW_SHADOWED &&
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
-	if (entry->states == HALF_OPEN) /* the client has no other record, so nothing can conflict */
+	if (entry->states == HALF_OPEN) /* this client port has only half-open records, so none can conflict */
 		return CONFIRM_DONE;
 	return resolve_conflicts(entry);
 }
 
 /*
- * Turns the entry, a copy of a half-open or replicated flow, into a confirmed flow. The new state and flags are taken
- * from "word".
+ * Marks the entry as a confirmed (established) flow. The entry is a copy of a half-open flow or of a replica of a
+ * peer's flow. "word" holds the record's new first 8 bytes, from which the state and flags are taken.
  */
 static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 {
@@ -177,7 +180,10 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 	if (flow->protocol == IPPROTO_UDP)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
-	/* A UDP flow keeps its start time. With a later time, it would override newer flows in persistence.h. */
+	/*
+	 * A UDP flow keeps its start time. In persistence.h, the newest flow decides a client's target, so a later
+	 * start time would let this flow override flows that really are newer.
+	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
 	else if (flow->protocol != IPPROTO_UDP)
@@ -205,7 +211,8 @@ static __always_inline void account_confirmed(const struct flow_entry *entry, bo
 }
 
 /*
- * Confirms the entry's flow, and gives it the state and flags in "word". Sets entry->id to the id of the flow's record.
+ * Confirms the entry's flow, that is, marks it as established in the flow table. "word" holds the record's new first 8
+ * bytes, with the state and flags. Sets entry->id to the id of the flow's record.
  */
 static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry, __u64 word,
 							const struct settings *settings)
@@ -227,8 +234,8 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 
 /*
  * Calls flow_confirm() for a packet, and counts the result. If the table is full, a half-open flow moves to FLOW_GUEST,
- * and a peer's replicated flow stays unchanged. After CONFIRM_REPLY_TAKEN the flow stays half open, and a later packet
- * can confirm it once the conflicting flow has ended.
+ * in which it stays unconfirmed and can be evicted. A replica of a peer's flow stays unchanged in that case. After
+ * CONFIRM_REPLY_TAKEN the flow stays half open. A later packet can confirm it once the conflicting flow has ended.
  */
 __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64 word)
 {

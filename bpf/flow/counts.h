@@ -26,8 +26,9 @@ static __always_inline struct connection_counts *connection_counts_of(__u32 prox
 }
 
 /*
- * Adds the arguments to the connection counts of a flow's target, both per proxy and in total. The additions are atomic
- * even for per-CPU counters, because a packet may interrupt a BPF program that user space has started.
+ * Adds the arguments to the connection counts of a flow's target, both per proxy and in total. Even per-CPU counters
+ * need atomic additions: user space can run a BPF program that calls this function, and a packet can interrupt that
+ * program on the same CPU.
  */
 __noinline int count_connections(const struct flow *flow, __u64 opened, __s64 active, __s64 open, __s64 ports)
 {
@@ -62,7 +63,10 @@ static __always_inline void traffic_add(struct flow_totals *traffic, enum direct
 	traffic->bytes[direction] += bytes;
 }
 
-/* Counts a packet whose proxy has no slot in the target's counters yet. The proxy gets a free slot if there is one. */
+/*
+ * The slow path of count_traffic(), for a proxy that has none of the slots in struct target_counters. Gives the proxy a
+ * free slot if there is one. Otherwise counts the packet in the hash map "connections".
+ */
 __noinline int count_traffic_without_slot(__u32 proxy, __u32 target, enum direction direction, __u32 bytes)
 {
 	struct target_counters *counters = counters_of(target);
@@ -84,8 +88,8 @@ __noinline int count_traffic_without_slot(__u32 proxy, __u32 target, enum direct
 
 /*
  * Counts a packet for its target and its proxy. Most targets serve only one or two proxies, so struct target_counters
- * has slots for two proxies, whose packets then need no hash map lookup. A slot is not freed until the target's index
- * is reused.
+ * has two slots that each hold one proxy's counters. A proxy with a slot needs no hash map lookup. It keeps the slot
+ * until the target's index is reused for another target.
  */
 static __always_inline void count_traffic(struct target_counters *counters, __u32 proxy, __u32 target,
 					  enum direction direction, __u32 bytes)

@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Tracks direct connections, which bypass the VIP: they go through this host to a target's own address. They are
- * unrelated to direct server return. If a client uses the same port for a direct connection and for a VIP, the target's
- * packets have the same addresses and ports in both. To tell them apart, TC records the clients' packets of direct
- * connections.
+ * Tracks direct connections. These bypass the VIP: they go through this host to a target's own address. They are
+ * unrelated to direct server return. A client may use the same source port for a direct connection and for a connection
+ * to a VIP. The target's packets then have the same addresses and ports in both connections. To tell them apart, the TC
+ * program records each direct connection when it sees a packet from the client.
  *
- * The records are needed in two cases. First, a target that answers a SYN with a bare ACK still has a connection
- * from that port, usually in TIME-WAIT. The client must receive the ACK and reset that connection (RFC 9293 section
- * 3.5.1), unless it is a direct one. Second, a leftover flow must not translate a SYN-ACK that answers a direct SYN.
+ * The records are needed in two cases.
+ *
+ * First, a target may answer a SYN with a bare ACK. The target then still has an old connection from that client port,
+ * usually in TIME-WAIT. Normally the client must receive the ACK, so that it resets the old connection (RFC 9293
+ * section 3.5.1). But if the old connection is a direct one, it must not be reset.
+ *
+ * Second, the SYN-ACK of a new direct connection may match a flow that is left over from a connection to the VIP. That
+ * SYN-ACK must not be translated.
  */
 #ifndef WEIR_FLOW_DIRECT_H
 #define WEIR_FLOW_DIRECT_H
@@ -29,8 +34,8 @@ static __always_inline bool is_to_target(const struct packet *packet)
 }
 
 /*
- * Handles a SYN that bypasses the VIP. A flow may exist from the same client port to the same target. If the target has
- * closed that flow, this function ends it.
+ * Handles a SYN that is addressed straight to a target, bypassing the VIP. An earlier connection through the VIP may
+ * have left a flow with the same client port and target. This function ends that flow if the target has closed it.
  */
 static __always_inline void end_closed_flow(struct flow_entry *entry, const struct packet *packet,
 					    const struct settings *settings)
@@ -130,13 +135,19 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 
 	if (!tcp)
 		return false;
-	/* An answer to a SYN has no data, so a non-SYN packet with data is taken to be from another connection. */
+	/*
+	 * The flow expects an answer to its SYN, and such an answer carries no data. So assume that a non-SYN packet
+	 * with data belongs to another connection.
+	 */
 	if (!(packet->tcp_flags & TCP_SYN) && tcp_payload_length(packet, tcp))
 		return true;
 	return matches_direct_connection(context, packet, tcp);
 }
 
-/* Like is_direct_reply(), but for a deleted flow. Its target may still be sending data, so data proves nothing. */
+/*
+ * Like is_direct_reply(), but for a flow that an operator has deleted. The target may still be sending data on the
+ * deleted flow, so a packet with data does not indicate a direct connection.
+ */
 __noinline bool is_direct_reply_after_deletion(hook_context *context, struct packet *packet)
 {
 	const struct tcphdr *tcp = packet ? tcp_header(context, packet) : NULL;

@@ -9,8 +9,8 @@
 #include "flow/table.h"
 
 /*
- * Computes an entry's home bucket from its client address and port, and resets the lookup hints entry->id and
- * entry->states.
+ * Computes an entry's home bucket (where a lookup starts) from the client's address and port. Also resets entry->id and
+ * entry->states, the hints that let a lookup skip its search.
  */
 static __always_inline void entry_locate(struct flow_entry *entry, const struct settings *settings)
 {
@@ -21,9 +21,9 @@ static __always_inline void entry_locate(struct flow_entry *entry, const struct 
 }
 
 /*
- * Reads the bucket's hash tags once, and stores hints in entry->states and entry->id so that later lookups need not
- * search. The hints help if the client has no record, as for a SYN, or has just one half-open record, as during the
- * rest of the handshake. In all other cases each lookup searches the bucket.
+ * Scans the hash tags of the entry's bucket once, and stores the result in entry->states and entry->id. Later lookups
+ * use these hints to skip their search in two cases: the client has no record (as for a SYN), or it has a single,
+ * half-open record (as during the rest of the handshake). In all other cases each lookup searches the bucket.
  */
 static __always_inline void entry_scan_tags(struct flow_entry *entry)
 {
@@ -80,7 +80,10 @@ static __always_inline void entry_assign(struct flow_entry *entry, __u32 index, 
 	entry->flow.target = index;
 }
 
-/* Copies a record from the bucket into an entry. The entry must already hold the record's client address. */
+/*
+ * Copies the record at index "way" of a bucket into an entry. The caller must already have set the client's address in
+ * entry->addresses, because this function sets it only for IPv6.
+ */
 static __always_inline void entry_load(struct flow_entry *entry, const struct flow_bucket *bucket, __u64 way)
 {
 	entry->flow = bucket->flows[way];

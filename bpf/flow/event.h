@@ -87,7 +87,10 @@ __noinline int report_flow(__u32 id, enum event_type type, __u32 flags, __u32 ha
 	return 0;
 }
 
-/* Reports a FIN or RST for replication. Otherwise a peer would take over a closed connection as an established one. */
+/*
+ * Reports a FIN or RST to user space, which replicates it to the peer nodes. Without this report, a peer that takes
+ * over the flow would treat the closed connection as established.
+ */
 static __always_inline void report_close_flags(__u32 id)
 {
 	const struct settings *settings = settings_find();

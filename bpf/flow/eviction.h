@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Chooses the position ("way") in a bucket for a new record. A free position is preferred. Otherwise the least recently
- * used half-open flow is evicted or, if there is none, a flow in FLOW_GUEST. Confirmed and replicated flows are never
- * evicted. The position is chosen without the bucket's lock, and checked again under the lock.
+ * Chooses the position ("way") in a bucket of the flow table for a new record. In order of preference:
+ * 1. a free position
+ * 2. the least recently used half-open flow, which is evicted
+ * 3. a flow in FLOW_GUEST (it was validated while the table was full), which is evicted
+ *
+ * Confirmed flows and replicas of peers' flows are never evicted. The position is chosen without the bucket's lock, and
+ * checked again under the lock.
  */
 #ifndef WEIR_FLOW_EVICTION_H
 #define WEIR_FLOW_EVICTION_H
@@ -11,7 +15,7 @@
 
 /* Special values of flow_bucket.lru_stamp. A free position has the stamp 0. */
 #define LRU_MAX 0x7ffe
-#define LRU_GUEST 0x8000 /* set for FLOW_GUEST records, so that half-open flows are evicted first */
+#define LRU_GUEST 0x8000 /* set for FLOW_GUEST (validated) flows, so that half-open flows are evicted first */
 #define LRU_NEVER 0xffff
 
 /* Marks the record at position "way" as the most recently used. The caller must hold the bucket's lock. */
@@ -77,8 +81,8 @@ static __always_inline bool is_free(const struct flow_bucket *bucket, __u64 way,
 }
 
 /*
- * Chooses the position in the bucket for a new record. It prefers the two positions that the fast path tries first: the
- * hashed position and its neighbour. If both are taken, it returns the position of the least recently used record.
+ * Chooses the position in the bucket for a new record. Lookups try the hashed position and its neighbour first, so a
+ * free one of these two is preferred. If both are taken, returns the least recently used position.
  */
 static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, const struct flow_entry *entry)
 {
@@ -91,13 +95,13 @@ static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, c
 	return is_free(bucket, way, family) ? (int)way : lru_victim(bucket, family == FAMILY_V6);
 }
 
-/* A position for a new record. It is valid as long as the bucket's insert count is unchanged. */
+/* A position for a new record. It becomes stale when another CPU inserts a record, which changes bucket->inserts. */
 struct vacancy {
 	__u32 id;
 	__u32 inserts;
 };
 
-/* Looks for a vacancy in one bucket, and marks the bucket as overflowed if it has none. */
+/* Looks for a free or evictable position in one bucket. If there is none, sets bucket->overflowed. */
 __noinline bool bucket_find_vacancy(struct flow_entry *entry, __u32 index, struct vacancy *vacancy)
 {
 	struct flow_bucket *bucket = bucket_find(index);

@@ -124,15 +124,15 @@ __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failur
 	return 0;
 }
 
-/* Reports that the entry's half-open flow has failed at its target. */
+/* Reports that the connection attempt of a half-open flow to its target has failed. */
 static __always_inline void report_failed_flow(struct flow_entry *entry, enum failure_kind kind, enum reason reason)
 {
 	report_failure(entry, flow_proxy(&entry->flow), kind, reason, entry->flow.created + entry->flow.target);
 }
 
 /*
- * Reports that the entry's client was refused. A temporary refusal is not reported, because the client's retransmission
- * will succeed.
+ * Reports that Weir has refused a client's connection. A temporary refusal, such as a SYN challenge, is not reported,
+ * because the client's retransmission will succeed.
  */
 static __always_inline void report_refusal(struct flow_entry *entry, __u32 proxy, enum reason reason, __u32 attempt)
 {

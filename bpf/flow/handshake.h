@@ -20,9 +20,9 @@ static __always_inline void entry_note_syn_ack(struct flow_entry *entry)
 }
 
 /*
- * Whether a client's packet acknowledges the target's SYN-ACK, which proves that the client's address is not forged. A
- * range of 65,536 numbers is accepted, because the SYN-ACK may have data (TCP Fast Open). So a forged ACK passes with a
- * chance of one in 65,536.
+ * Whether a client's packet acknowledges the target's SYN-ACK, which proves that the client's address is not forged.
+ * The SYN-ACK may carry data (TCP Fast Open), which raises the client's ACK number. So a range of 65,536 ACK numbers is
+ * accepted. A forged ACK falls into that range with a chance of one in 65,536.
  */
 static __always_inline bool acknowledges_syn_ack(hook_context *context, const struct packet *packet,
 						 const struct flow *flow)
@@ -43,8 +43,8 @@ static __always_inline void note_client_fin(hook_context *context, const struct 
 }
 
 /*
- * Whether a target's packet acknowledges the client's FIN. Only the low three bytes of the ACK number are compared,
- * because a flow that was copied from Weir's first release has only those three bytes.
+ * Whether a target's packet acknowledges the client's FIN. Only the low three bytes of the ACK number are compared.
+ * Weir's first release stored only those bytes, and its flows may still be in the table after an upgrade.
  */
 static __always_inline bool acknowledges_client_fin(hook_context *context, const struct packet *packet,
 						    const struct flow *flow)

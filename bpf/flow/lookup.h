@@ -31,8 +31,8 @@ static __always_inline __u64 source_difference(const struct flow *one, const str
 }
 
 /*
- * Whether a record matches the entry. The client address and port must be equal. For DIRECTION_FORWARD the VIP must be
- * equal too. For DIRECTION_REPLY the target and the translated source must be equal too.
+ * Whether a record matches the entry. The client's address and port must always match. The rest depends on the
+ * direction: DIRECTION_FORWARD compares the VIP, and DIRECTION_REPLY compares the target and the translated source.
  */
 static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry,
 				    enum direction direction, __u32 states)
@@ -45,8 +45,8 @@ static __always_inline bool has_key(const struct flow_bucket *bucket, __u64 way,
 	const struct flow *flow = load_after(word, &bucket->flows[way]);
 	const struct flow_addresses *addresses;
 	/*
-	 * The differences are ORed together. With separate comparisons, the verifier would follow a branch for each
-	 * field.
+	 * OR the differences of all fields into one value, and test it once. Separate comparisons would each add a
+	 * branch that the verifier must explore.
 	 */
 	__u64 difference = (word ^ flow_word(&entry->flow)) << 16;
 
@@ -114,7 +114,10 @@ __noinline int flow_search(struct flow_entry *entry, enum direction direction, _
 		if (!bucket || !bucket->overflowed)
 			break;
 	}
-	/* Discard the hint from entry_scan_tags(), because another CPU may have changed the bucket since. */
+	/*
+	 * entry->states is a hint from entry_scan_tags() that lets lookups skip the search. Discard the hint, because
+	 * another CPU may have changed the bucket since that scan.
+	 */
 	entry->states = ANY_STATE;
 	return NO_FLOW;
 }
@@ -143,8 +146,8 @@ struct established_key {
 };
 
 /*
- * Returns the record if it matches this key, or else NULL. Loads through the returned pointer are ordered after the
- * load of the record's first 8 bytes.
+ * Returns the record if it matches this key, or else NULL. The returned pointer also acts as a read barrier: the
+ * record's other fields are loaded only after its first 8 bytes, which hold its state.
  */
 static __always_inline struct flow *match_established(struct flow *flow, const struct established_key *key,
 						      enum direction direction)
@@ -156,8 +159,8 @@ static __always_inline struct flow *match_established(struct flow *flow, const s
 		return NULL;
 	end = word_at(flow, offsetof(struct flow, vip));
 	/*
-	 * Full-NAT and DSR flows cannot match a reply here. A full-NAT reply is addressed to the translated source, and
-	 * a DSR reply bypasses this host.
+	 * This lookup finds a reply by the client's address, so it must skip full-NAT and DSR flows (flow->source is
+	 * not 0). A full-NAT reply is addressed to the translated source, and a DSR reply bypasses this host.
 	 */
 	if (direction == DIRECTION_REPLY && flow->source)
 		return NULL;
@@ -167,9 +170,10 @@ static __always_inline struct flow *match_established(struct flow *flow, const s
 }
 
 /*
- * Looks up an established flow for the fast path. It tries the hashed position, its neighbour, and then up to two
- * positions with a matching hash tag. If the result is NULL, the caller must fall back to the general lookup. For IPv6
- * the caller must also compare the full addresses.
+ * Looks up an established flow for the fast path. Within the flow's bucket, it tries the position that the hash
+ * selects, then the adjacent position, and then up to two positions whose hash tag matches. NULL does not prove that
+ * the flow is absent, so the caller must then use the general lookup. For IPv6, the caller must also compare the full
+ * addresses, because this function compares only 32 bits of each address.
  */
 static __always_inline struct flow *flow_find_established(const struct flow_home *home,
 							  const struct established_key *key, enum direction direction,
@@ -185,12 +189,12 @@ static __always_inline struct flow *flow_find_established(const struct flow_home
 		(void)READ_ONCE(bucket->flows[way + 1].client);
 	flow = match_established(&bucket->flows[way], key, direction);
 	if (!flow && same_client(flow_word(&bucket->flows[way]), key->word))
-		return NULL; /* the record is probably the packet's flow, but not yet established */
+		return NULL; /* same client, so this is probably the right flow, but it is not established */
 	if (!flow) {
 		way = second_way(way, family);
 		/*
-		 * IPv6 flows are more often outside their two preferred positions than IPv4 flows, so prefetch the hash
-		 * tags for the search below.
+		 * Prefetch the bucket's hash tags for the search below. IPv6 flows need that search more often than
+		 * IPv4 flows, because they are more often stored outside the two positions that are tried first.
 		 */
 		if (family == FAMILY_V6)
 			bucket_prefetch(bucket, way, family);

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Writes the persistence table of select/persistence.h. Only confirmed flows write it, and the client's latest
- * connection wins. Entries have no reference count. Instead, each expiry scan renews the entry of every flow. An entry
- * therefore expires one timeout after the client's last flow has ended, and is restored if it was lost.
+ * Writes the session persistence table, which binds each client to a server (see select/persistence.h). Half-open flows
+ * do not write it. If a client has several flows, the newest one determines the server.
+ *
+ * Entries have no reference count. Instead, the periodic scan for expired flows renews the entry of every flow. An
+ * entry therefore expires one timeout after the client's last flow has ended. The scan also recreates a lost entry.
  */
 #ifndef WEIR_FLOW_PERSISTENCE_H
 #define WEIR_FLOW_PERSISTENCE_H
@@ -11,10 +13,10 @@
 #include "flow/table.h"
 #include "select/persistence_key.h"
 
-#define LEASE_SECONDS 6 /* added to an entry's timeout, so that the entry lasts until the next expiry scan renews it */
+#define LEASE_SECONDS 6 /* added to an entry's timeout, so that it lasts until the next flow scan renews it */
 /*
- * A huge table takes longer to scan, so the timeout grows by one second for every LEASE_BUCKETS buckets. Scanning that
- * many buckets takes less than a second.
+ * A larger flow table takes longer to scan, so entries are renewed less often. An entry's timeout therefore grows by
+ * one second for every LEASE_BUCKETS buckets of the flow table. Scanning that many takes less than a second.
  */
 #define LEASE_BUCKETS 50000
 
@@ -41,8 +43,8 @@ static __always_inline void persistence_describe(struct persistence_key *key, st
 }
 
 /*
- * Creates or renews the persistence entry for the confirmed or replicated flow with this id. Does nothing unless the
- * flow's proxy has :session-persistence with a timeout.
+ * Creates or renews the persistence entry for the flow with this id. The flow must be confirmed (no longer half-open)
+ * or a replica of a peer's flow. Does nothing unless the flow's proxy has :session-persistence with a timeout.
  */
 __noinline int persistence_note(__u32 id)
 {
@@ -65,9 +67,11 @@ __noinline int persistence_note(__u32 id)
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
 		/*
-		 * Extend the entry if it names the same server. Also extend a cleared entry if this flow began before
-		 * the operator cleared it. If that entry expired, the flow would bind the client to its old server
-		 * again.
+		 * Extend the entry if it names this flow's server.
+		 *
+		 * An entry that the operator has cleared stays in the table with family 0. Flows that began before it
+		 * was cleared extend it too. Otherwise the cleared entry would expire, and such a flow would bind the
+		 * client to its old server again.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)
@@ -79,7 +83,7 @@ __noinline int persistence_note(__u32 id)
 		}
 		if (!is_later)
 			return 0;
-		/* Keep the later expiry time, which another proxy of the persistence group may have set. */
+		/* Several proxies may share this entry, each with its own timeout. Keep the later expiry time. */
 		if (is_same && (__s32)(stored->expires - latest.expires) > 0)
 			latest.expires = stored->expires;
 	}

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The index of source ports. A reply in full NAT does not contain the client's address, so its flow is found here.
+ * Maps source NAT ports to flows. Full NAT replaces the client's address and port, so a target's reply contains
+ * neither. This index finds the reply's flow by the translated source port instead.
  *
  * A hash of the target, the source address and the source port selects a set of slots. Each slot points to a flow
  * record. Slots can be stale, so a slot counts as taken only while its record still has that port. As a result, the
  * index needs no update when a flow ends, a slot cannot leak, and a stale slot cannot lead to the wrong connection.
  *
  * Slots are taken without a lock. A CPU searches the set, reserves a slot, and then increments the set's counter. If
- * the counter shows that another CPU has reserved a slot since the search began, the first CPU releases its slot,
- * because both reservations may be for the same port.
+ * another CPU has incremented the counter since the search began, both CPUs may have reserved the same port. The CPU
+ * that notices this releases its slot.
  */
 #ifndef WEIR_FLOW_PORT_INDEX_H
 #define WEIR_FLOW_PORT_INDEX_H
@@ -75,13 +76,13 @@ static __always_inline bool has_ports(const struct flow *flow, const struct port
 			   (flow->source_port ^ key->source_port) | (flow->protocol ^ key->protocol) |
 			   (flow->family ^ key->family);
 
-	barrier_var(difference); /* keeps the compiler from splitting the test into several branches for the verifier */
+	barrier_var(difference); /* compile the test as one branch; more branches mean more verifier work */
 	return !difference;
 }
 
 /*
- * Whether a packet is addressed to a flow's translated source address. vip is the flow's VIP, and words is the VIP's
- * length in 32-bit words.
+ * Whether the packet's destination (in key) is the flow's source NAT address, as it is in a target's reply. vip is the
+ * flow's VIP, and words is the VIP's length in 32-bit words.
  */
 static __always_inline bool has_source(const struct flow *flow, const __be32 *vip, int words,
 				       const struct flow_key *key)
@@ -157,9 +158,11 @@ static __always_inline __u32 port_guess(const struct settings *settings, const s
 }
 
 /*
- * Searches the port index for this key, and returns a slot's position. The best match is a slot that points to the
- * key's flow, even if that flow has just ended. The next best is a reserved slot with the key's port, and then a vacant
- * slot with that port. Returns NO_SLOT if nothing matches.
+ * Searches the port index for this key, and returns a slot's position, or NO_SLOT. In order of preference, it picks:
+ *
+ * - a slot that points to the key's flow, even if that flow has just ended;
+ * - a reserved slot with the key's source port;
+ * - a vacant slot that was last used for the key's source port.
  */
 __noinline int port_search(struct port_key *key)
 {
@@ -193,8 +196,9 @@ __noinline int port_search(struct port_key *key)
 #define TIME_WAIT_SECONDS 120 /* TIME-WAIT lasts 60 s on Linux and the BSDs, and 120 s on Windows */
 
 /*
- * Returns the coarse time that is stored in the low bits of port_slot.rest. This clock wraps after about two hours, so
- * a long-unused port may briefly appear to be in TIME-WAIT again.
+ * Returns the current time in ticks of TIME_WAIT_TICK_SECONDS. The low bits of port_slot.rest store the start of
+ * TIME-WAIT in this unit. The clock wraps after about two hours, so a long-unused port may briefly appear to be in
+ * TIME-WAIT again.
  */
 static __always_inline __u32 time_wait_clock(const struct settings *settings)
 {
@@ -226,8 +230,9 @@ __noinline enum slot_use slot_use(__u64 word)
 }
 
 /*
- * Finds a vacant slot in the set, starting at position "home". A vacant slot may still record that a port is in
- * TIME-WAIT. Such a slot is used only as a last resort.
+ * Finds a vacant slot in the set, starting at position "home". Some vacant slots still record that their last
+ * connection is in TIME-WAIT on the target. Reusing one loses that record, so it is chosen only if no other slot is
+ * vacant.
  */
 static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 {

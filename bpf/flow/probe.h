@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Endpoint probes work like TCP keepalive probes. They detect TCP flows whose FIN or RST went through a peer that never
- * reported it, because the peer died or the cluster was split. Such a flow would otherwise count as an open connection
- * of its target for hours.
+ * Endpoint probes work like TCP keepalive probes. They detect TCP flows that have closed without this node's knowledge.
+ * That happens if the FIN or RST went through a peer that could not report it, because the peer died or the cluster was
+ * partitioned. The flow would otherwise count as an open connection of its target for hours.
  *
  * A flow that may be affected is marked in flow.probes. Once the flow is idle, the expiry timer asks user space to send
  * an empty segment to both endpoints, because a BPF timer cannot send packets. An endpoint without a socket answers
@@ -24,9 +24,9 @@ static __always_inline void probe_inherited(struct flow *flow)
 }
 
 /*
- * Schedules new keepalive probes if the flow was taken over from a peer. Call this function when the flow sees a FIN or
- * an RST. The other endpoint may have sent its FIN through the peer, and earlier probes could not detect that
- * half-closed connection.
+ * Schedules new keepalive probes if the flow was taken over from a peer. Call this function when one endpoint sends a
+ * FIN or an RST. The other endpoint may have sent its own FIN earlier, through the peer. Earlier probes could not
+ * reveal that FIN, because a half-closed connection still answers probes.
  */
 static __always_inline void probe_again_if_inherited(struct flow *flow)
 {
@@ -35,8 +35,8 @@ static __always_inline void probe_again_if_inherited(struct flow *flow)
 }
 
 /*
- * Requests an immediate keepalive probe for a deleted flow. The probe makes the endpoints send a segment. This host
- * needs the sequence numbers in that segment to reset the connection.
+ * Requests an immediate keepalive probe for a flow that an operator has deleted. This host must reset the connection,
+ * and an RST needs valid sequence numbers. The endpoints' answers to the probe supply those numbers.
  */
 static __always_inline void probe_deleted(__u32 id, struct flow *flow)
 {
@@ -53,9 +53,9 @@ static __always_inline void probe_cancel(struct flow *flow)
 }
 
 /*
- * Asks user space to send a keepalive probe if one is due, and returns whether it did. The three probes are due after
- * one, two and three seconds of idle time. Without these delays they would be sent in a burst, because the expiry timer
- * scans a small table many times a second.
+ * Asks user space to send a keepalive probe if one is due. Returns whether a probe was requested. A flow's three probes
+ * are due after one, two and three seconds of idle time. The delays are needed because the expiry timer calls this
+ * function many times a second if the flow table is small. The probes would otherwise be sent in one burst.
  */
 static __always_inline bool probe_if_due(__u32 id, struct flow *flow, const struct settings *settings)
 {

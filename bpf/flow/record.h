@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Inserts, reads, writes and frees flow records under their bucket's lock. Half-open and replicated flows are always
- * changed under the lock, by way of a copy in a struct flow_entry. To hold the lock only briefly, a record is found
- * without the lock and then verified under it.
+ * Inserts, reads, writes and frees flow records under their bucket's lock.
+ *
+ * A half-open flow, or a replica of a peer's flow, is never changed in place. The caller copies the record into a
+ * struct flow_entry, changes the copy, and writes it back under the lock. To hold the lock only briefly, these
+ * functions first find the record without the lock, and then take the lock and check that the record still matches.
  */
 #ifndef WEIR_FLOW_RECORD_H
 #define WEIR_FLOW_RECORD_H
@@ -13,8 +15,8 @@
 #include "flow/state.h"
 
 /*
- * Copies the record at entry->id into the entry, if the record matches the entry's key. If "refresh" is set, also
- * restarts a half-open flow's timeout and updates its LRU stamp.
+ * Copies the record at entry->id into the entry, if the record matches the entry's key. If "refresh" is set and the
+ * flow is half open, also restarts the flow's timeout and marks it as recently used, which delays its eviction.
  */
 __noinline bool record_copy(struct flow_entry *entry, enum direction direction, __u32 states, bool refresh)
 {
@@ -71,7 +73,7 @@ static __always_inline void record_overwrite(struct flow_bucket *bucket, __u64 w
 	const __u32 first = offsetof(struct flow, seen);
 	struct flow *flow = &bucket->flows[way];
 
-	/* Do not undo the state change if another CPU has seen the SYN-ACK since the entry was read. */
+	/* Another CPU may have seen the SYN-ACK since the entry was read. Do not set the state back to SYN_SENT. */
 	if (entry->flow.state == FLOW_SYN_SENT && flow->state == FLOW_SYN_RECEIVED)
 		return;
 	flow->target = entry->flow.target;
@@ -100,7 +102,10 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 	state = bucket->flows[way].state;
 	target = bucket->flows[way].target;
 	owner = bucket->flows[way].owner;
-	/* If another CPU has changed the flow's target since the entry was read, allow only a removal. */
+	/*
+	 * The reply key contains the target. So if another CPU has changed the flow's target since the entry was read,
+	 * the second has_key() fails and the entry is not written. A removal skips that check.
+	 */
 	same = has_key(bucket, way, entry, DIRECTION_FORWARD, states) &&
 	       (entry->flow.state == FLOW_NONE || has_key(bucket, way, entry, DIRECTION_REPLY, states));
 	if (same && entry->flow.state == FLOW_NONE)
@@ -267,7 +272,7 @@ __noinline bool record_insert_first(struct flow_entry *entry)
 enum insert_result {
 	INSERT_DONE,
 	INSERT_EXISTS, /* the flow exists already, and its record was copied into the entry */
-	INSERT_REPLY_TAKEN, /* the target has another half-open flow from the same client port */
+	INSERT_REPLY_TAKEN, /* a half-open flow has the same client port and target, so replies would be ambiguous */
 	INSERT_NO_ROOM,
 };
 
@@ -287,10 +292,11 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 }
 
 /*
- * Returns the flow states that the search for a duplicate must cover before this flow is inserted. For UDP, the search
- * covers confirmed flows, because another CPU may have confirmed this flow since the first lookup. A duplicate could
- * then get a different target or source port. For TCP, the search covers only half-open flows, because a SYN may open a
- * second flow beside a confirmed flow.
+ * Returns the flow states in which record_insert() must look for a duplicate of this flow.
+ *
+ * For UDP, that includes the confirmed states. Another CPU may have created and confirmed the same flow since this
+ * CPU's first lookup, and a second record could get a different target or source port. For TCP, only half-open flows
+ * count, because a SYN is allowed to open a second flow beside a confirmed flow.
  */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {
@@ -300,8 +306,9 @@ static __always_inline __u32 existing_states(const struct flow *flow)
 #define INSERT_TRIES 16 /* a try fails only if another CPU has changed the same bucket meanwhile */
 
 /*
- * Inserts the entry into the table. The position is chosen before the search for duplicates. If another CPU inserts a
- * duplicate after that search, record_put() sees that the bucket has changed and fails.
+ * Inserts the entry into the table, unless the flow exists already. The order of the steps prevents a race: first
+ * choose a free position, then search for a duplicate, then call record_put(). If another CPU inserts a duplicate after
+ * the search, record_put() sees that the bucket has changed and fails. The steps are then repeated.
  */
 __noinline enum insert_result record_insert(struct flow_entry *entry)
 {

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Implements :retries. A SYN goes to another target if its target refuses it, or does not answer before the client
- * retransmits.
+ * Implements :retries. Weir sends a client's SYN to another target if the first target refuses the connection, or has
+ * not answered when the client retransmits the SYN.
  *
- * In FLOW_SYN_SENT, the highest four bits of flow.retries count the retries that are left, and two fields of 14 bits
- * hold the last two targets that were tried. The client does not see a target's refusal: output/retry.h replaces the
- * refusal with a cached copy of the client's SYN. If the cache has lost that copy, the retry happens when the client
- * retransmits the SYN.
+ * In state FLOW_SYN_SENT, flow.retries has three fields. The highest four bits count the retries that are left. Two
+ * fields of 14 bits hold the last two targets that were tried.
+ *
+ * The client does not see a target's refusal. output/retry.h turns the refusal into a copy of the client's SYN, taken
+ * from a cache, and reinjects it for the retry. If the SYN is no longer in the cache, the retry happens when the
+ * client retransmits.
  */
 #ifndef WEIR_FLOW_RETRY_H
 #define WEIR_FLOW_RETRY_H
@@ -71,8 +73,8 @@ static __always_inline struct saved_syn *saved_syn_of(const struct flow_entry *e
 }
 
 /*
- * Returns the initial value for the checksum of a saved SYN. The checksum fails if the saved SYN belongs to another
- * flow, or if two CPUs wrote it at the same time.
+ * Returns the seed for the checksum of a cached SYN. The seed depends on the flow, so the checksum does not match if
+ * another flow has overwritten the cache entry. The checksum also detects that two CPUs wrote the entry at once.
  */
 static __always_inline __u32 saved_syn_seed(const struct flow_entry *entry)
 {
@@ -97,7 +99,10 @@ __noinline int syn_save(hook_context *context, struct packet *packet, struct flo
 	for (__u32 i = 0; i < SYN_WORDS; i++) {
 		const __u32 *word = words + i;
 
-		/* Keep the compiler from checking the bounds of one pointer and reading through another. */
+		/*
+		 * The verifier needs the bounds check and the read to use the same pointer. Without the barrier, the
+		 * compiler may compute the address separately for each.
+		 */
 		barrier_var(word);
 		if (i >= length || (const void *)(word + 1) > end)
 			break;

@@ -11,8 +11,8 @@
 #include "select/listener.h"
 
 /*
- * Whether the flow's listener has several ports. If so, packets keep their destination port unless the target has a
- * configured port.
+ * Whether the flow's listener accepts several ports. Such a listener forwards a packet to the port that the client
+ * connected to. A target with a configured port overrides this.
  */
 static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 {
@@ -36,9 +36,11 @@ static __always_inline void shadow_infer_header(struct flow_entry *entry)
 }
 
 /*
- * Looks up the local index of a replicated flow's target, and returns false if this node has no such target. Two
- * targets with the flow's address can match. One is configured with the flow's port. The other has no configured port,
- * and so uses the VIP's port. The target without a port is preferred if the listener has several ports.
+ * Looks up this node's index for the target of a replicated flow. Returns false if this node has no such target.
+ *
+ * Two configured targets can match. For example, a flow from VIP port 80 to 10.0.0.1:80 matches both the target
+ * 10.0.0.1:80 and the target 10.0.0.1 without a port. If both exist, a listener with several ports gets the target
+ * without a port.
  */
 __noinline bool shadow_resolve_target(struct flow_entry *entry)
 {
@@ -64,7 +66,10 @@ __noinline bool shadow_resolve_target(struct flow_entry *entry)
 	return true;
 }
 
-/* Whether the table may have a replicated flow for the entry's client. Always false if no flows are replicated here. */
+/*
+ * A quick check before looking up a shadow (a replica of a peer's flow). Returns false if the table certainly has no
+ * shadow for the entry's client, for example because this node stores no shadows at all.
+ */
 static __always_inline bool may_have_shadow(const struct flow_entry *entry)
 {
 	const struct shadow_state *state = entry->states & SHADOWED ? shadow_state_find() : NULL;
@@ -73,8 +78,8 @@ static __always_inline bool may_have_shadow(const struct flow_entry *entry)
 }
 
 /*
- * Copies the replicated flow with the entry's key into the entry. Returns false if there is none, or if its target is
- * unknown on this node.
+ * Looks up the shadow (a replica of a peer's flow) that matches the entry's addresses and ports, and copies it into the
+ * entry. Returns false if there is no shadow, or if this node does not know the shadow's target.
  */
 static __always_inline bool shadow_read(struct flow_entry *entry, enum direction direction)
 {

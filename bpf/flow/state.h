@@ -66,7 +66,7 @@ enum flow_event {
 	ON_FORGET,
 };
 
-/* The event and the flags that a FIN or RST applies to a confirmed flow. */
+/* How a FIN or RST changes a flow that has completed its handshake: the state machine event and the flags to set. */
 struct closing {
 	enum flow_event event;
 	__u32 flags;
@@ -137,7 +137,7 @@ static __always_inline __u64 flow_next(__u64 word, enum flow_event event, __u8 a
 	return word;
 }
 
-/* Applies an event to the entry, which is a copy of a record. Call record_write() to store the change in the table. */
+/* Applies an event to "entry", a local copy of a flow record. Call record_write() to store it in the flow table. */
 static __always_inline void entry_apply(struct flow_entry *entry, enum flow_event event, __u8 added)
 {
 	__u64 word = flow_next(flow_word(&entry->flow), event, added);
@@ -159,22 +159,22 @@ static __always_inline bool is_open(const struct flow *flow, __u64 word)
 }
 
 /*
- * Whether the client has closed a direct server return flow. The target may keep sending for a long time, but this host
- * cannot see that.
+ * Whether the client has sent a FIN on a direct server return flow. The target may keep sending for a long time. This
+ * host cannot see when the target stops, because the replies bypass it.
  */
 static __always_inline bool is_closed_unseen(const struct flow *flow, __u64 word)
 {
 	return flow->mode & MODE_DSR && flags_of(word) & FLOW_FIN_CLIENT;
 }
 
-/* Whether these flags, which a peer has reported, mean that the flow is in FLOW_CLOSING. */
+/* Whether the FIN and RST flags that a peer node has reported for this flow put the flow into FLOW_CLOSING. */
 static __always_inline bool flags_mean_closing(const struct flow *flow, __u8 flags)
 {
 	return flags & FLOW_CLOSED_BY_TARGET ||
 	       (flags & FLOW_FIN_TARGET && flags & (flow->mode & MODE_DSR ? FLOW_RESET : FLOW_RESET | FLOW_FIN_CLIENT));
 }
 
-/* Returns 1 if a flow in this state blocks its source port for new flows, and 0 otherwise. */
+/* Returns the number of source NAT ports (0 or 1) that the flow reserves when it is in the given state. */
 static __always_inline int ports_held(const struct flow *flow, __u8 state)
 {
 	return flow->source_port && state == FLOW_ESTABLISHED;
@@ -205,10 +205,14 @@ static __always_inline void account_change(__u32 id, struct flow *flow, __u8 fro
 #define CHANGE_TRIES 4 /* a try fails only if another CPU has changed the same flow meanwhile */
 
 /*
- * Performs the compare-and-swap for flow_change(). Returns 0 if nothing changed. Otherwise the result has the old state
- * in bits 0 to 7, the new state in bits 8 to 15, the old and new is_open() in bits 16 and 17, and the changed flags in
- * bits 24 to 31. This function is global, so that the verifier checks the caller's accounting once and not for each
- * event.
+ * Performs the compare-and-swap for flow_change(). Returns 0 if nothing changed. Otherwise the result contains:
+ * - bits 0 to 7: the old state
+ * - bits 8 to 15: the new state
+ * - bits 16 and 17: the old and the new value of is_open()
+ * - bits 24 to 31: the flags that changed
+ *
+ * The function is global, so the verifier checks it separately from its caller. If it were inlined, the verifier would
+ * check the caller's counter updates once for each kind of event.
  */
 __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {
@@ -217,14 +221,15 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 
 #pragma clang loop unroll(disable)
 	for (int i = 0; flow && i < CHANGE_TRIES; i++) {
-		barrier_var(event); /* keeps the compiler from precomputing the results of all events on the stack */
+		barrier_var(event); /* stops the compiler from precomputing each event's result, which costs stack */
 		barrier_var(added);
 		current = flow_word(flow);
 		next = flow_next(current, event, added);
 		if (next == current || !same_client(current, word) || !is_in(CONFIRMED | REPLACED, state_of(current)))
 			break;
 		/*
-		 * Refresh the timestamp before the swap, or the expiry timer could put the flow back into FLOW_SILENT.
+		 * ON_ACTIVE wakes an idle flow. Refresh the last-seen time before changing the state. Otherwise the
+		 * expiry timer could see the old time and mark the flow as idle (FLOW_SILENT) again.
 		 */
 		if (event == ON_ACTIVE)
 			flow->seen = jiffies();
@@ -258,8 +263,8 @@ __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event eve
 }
 
 /*
- * Whether an operator ended this TCP flow while an endpoint could still send. The record of such a flow is kept.
- * Without the record, this node would adopt the connection again when its next packet arrives.
+ * Whether an operator deleted this TCP flow while the client or the target could still send. The record of a deleted
+ * flow stays in the table. Otherwise the connection's next packet would create a new flow in mid-stream.
  */
 static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 {
@@ -269,8 +274,8 @@ static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 }
 
 /*
- * The idle timeout of a confirmed flow, in jiffies. While the table has spare capacity, a flow may be kept longer, as
- * FLOW_SILENT.
+ * Returns the idle timeout of a flow that has completed its handshake, in jiffies. While the table has spare capacity,
+ * a flow may outlive this timeout in the state FLOW_SILENT.
  */
 __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 {

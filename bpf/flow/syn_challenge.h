@@ -30,9 +30,9 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Returns a pointer to the field that records whether this client address has answered a SYN challenge. Also computes
- * the expected value in *present. The field equals that value if the client answered in the current period of
- * PROOF_SECONDS. The expected value increases by one in each period.
+ * Returns a pointer to the field that records when this client address last answered a SYN challenge. Sets *present to
+ * a hash of the address plus the number of the current period of PROOF_SECONDS. A correct answer stores that value in
+ * the field. So the field equals *present if the client answered in the current period.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {

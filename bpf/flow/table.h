@@ -23,7 +23,7 @@
 #include "packet/hash.h"
 
 #define WAY_BITS 5
-#define BUCKETS_TRIED 16 /* the search limit for one flow; the number of buckets is a multiple of this value */
+#define BUCKETS_TRIED 16 /* the most buckets searched for one flow; the bucket count is a multiple of this */
 #define NO_FLOW -1
 
 /* This tag marks a position that holds the IPv6 addresses of the preceding record, instead of a record of its own. */
@@ -96,8 +96,8 @@ static __always_inline struct flow *flow_at(__u32 id)
 }
 
 /*
- * Returns the full addresses of the flow at position "way". The result is valid only if the flow has an IPv6 address;
- * otherwise that cache line belongs to another flow.
+ * Returns the IPv6 addresses of the flow at position "way". They are stored in the position after the flow's record.
+ * Use the result only if the flow has an IPv6 address. For an IPv4 flow, the result points at an ordinary flow record.
  */
 static __always_inline const struct flow_addresses *addresses_in(const struct flow_bucket *bucket, __u32 way)
 {
@@ -149,8 +149,9 @@ static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __
 }
 
 /*
- * Returns a bit set of the bucket's positions that have this hash tag; read it with first_way(). Four tags are compared
- * at once, so position 4*i+j is represented by bit 16*j+i. The position after a match may be a false positive.
+ * Returns a bit set of the bucket's positions that have this hash tag. Read it with first_way(). The code compares four
+ * 16-bit tags at once, so the bits are not in order: position 4*i+j is bit 16*j+i. The set may also contain the
+ * position directly after a match, as a false positive.
  */
 static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16 tag)
 {
@@ -168,14 +169,15 @@ static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16
 }
 
 /*
- * Returns one position from a non-empty result of tagged_ways(). "ways &= ways - 1" removes that position from the set.
+ * Returns one position from "ways", a non-empty bit set from tagged_ways(). The caller can then remove that position
+ * from the set with "ways &= ways - 1".
  */
 static __always_inline __u64 first_way(__u64 ways)
 {
 	__u64 below = (ways & -ways) - 1;
 	__u32 bit;
 
-	barrier_var(below); /* keeps the compiler from emitting a lookup table, which would need another map */
+	barrier_var(below); /* keeps the compiler from using a lookup table, which would need an extra BPF map */
 	below -= below >> 1 & 0x5555555555555555ULL;
 	below = (below & 0x3333333333333333ULL) + (below >> 2 & 0x3333333333333333ULL);
 	bit = ((below + (below >> 4)) & 0x0f0f0f0f0f0f0f0fULL) * 0x0101010101010101ULL >> 56;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Counts the packets and bytes of each flow, if SETTINGS_TOTALS is set. A packet is counted in a 64-bit field of its
- * flow's record, whose cache line is loaded anyway. Before that field can overflow, its counts are moved to the hash
- * map "totals". Readers add the field and the map's element.
+ * Counts the packets and bytes of each flow, if SETTINGS_TOTALS is set. A packet is counted in the 64-bit field
+ * flow.recent_totals. This is cheap, because forwarding loads that cache line anyway. Before the field can overflow,
+ * its counts are moved to the hash map "totals". A flow's total is the sum of the field and the flow's map element.
  *
  * The field's low half is for the forward direction, and its high half is for replies. Each half has a 10-bit packet
- * count above a 22-bit byte count. The counts are moved when the top bit of any of them is set. That leaves headroom
- * for 32 CPUs to add 64 KiB each in the meantime.
+ * count above a 22-bit byte count. All four counts are moved as soon as one of them is half full (its top bit is set).
+ * The unused half lets 32 CPUs add 64 KiB each before the move happens.
  */
 #ifndef WEIR_FLOW_TOTALS_H
 #define WEIR_FLOW_TOTALS_H
@@ -17,7 +17,8 @@
 #define RECENT_BYTES_BITS 22
 #define RECENT_HALF_FULL 0x8020000080200000ULL
 /*
- * The record counts at most this many bytes of a packet. The rest of a BIG TCP packet is counted in the map "totals".
+ * The most bytes that one packet adds to flow.recent_totals. A larger (BIG TCP) packet adds its remaining bytes
+ * directly to the map "totals".
  */
 #define RECENT_PACKET_MAX 0x10000
 

@@ -64,9 +64,11 @@ static __always_inline bool same_client(__u64 word, __u64 other)
 }
 
 /*
- * Validates a lock-free read, like a seqlock's retry check: the record must still belong to the client in "word". The
- * caller must compute "digest" from every field that it has read. That data dependency makes the CPU reload the
- * record's client only after it has read those fields, even on arm64.
+ * Validates a lock-free read of a flow record, like a seqlock's retry check. Returns whether the record still belongs
+ * to the same client. "word" is the record's first 8 bytes, as read earlier.
+ *
+ * The caller must compute "digest" from every field that it has read. The address of the reload depends on "digest", so
+ * even arm64 cannot reorder the reload before the reads of those fields.
  */
 static __always_inline bool flow_is_unchanged(const struct flow *flow, __u64 word, __u64 digest)
 {

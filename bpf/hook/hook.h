@@ -31,8 +31,8 @@ static __always_inline bool hook_is_egress(const struct packet *packet);
 static __always_inline bool hook_may_miss_vlan(const struct packet *packet);
 
 /*
- * Whether this hook must leave the packet to TC, because it cannot send to this next hop. TC processes the packet again
- * from the start, so the caller must not change the packet's flow.
+ * Whether this hook cannot send the packet to this next hop, and must leave the packet to the TC program. The TC
+ * program processes the packet again from the start, so the caller must then leave the flow record unchanged.
  */
 static __always_inline bool must_defer_to_tc(const struct packet *packet, const struct hop *hop);
 
@@ -46,8 +46,9 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 					      __u32 header_delta);
 
 /*
- * Updates the NIC's checksum of the whole packet (CHECKSUM_COMPLETE). Call this function after any change to the
- * packet, unless an update of a checksum field cancels the change out.
+ * Adds "delta" to the checksum that the NIC computed over the whole packet (skb->csum with CHECKSUM_COMPLETE). Call
+ * this function after a change that alters the sum of the packet's bytes. For example, a new IPv4 address needs no
+ * call, because the matching update of the IPv4 header checksum keeps the sum the same.
  */
 static __always_inline void hook_update_checksum(hook_context *context, __u32 delta);
 
@@ -79,7 +80,10 @@ static __always_inline int hook_send(hook_context *context, struct scratch *scra
 
 /* Program-specific functions. */
 
-/* Parses the packet into scratch->packet. Returns STEP_FIND_CONFIRMED for TCP and UDP. */
+/*
+ * Parses the packet into scratch->packet, and returns the next step. For TCP and UDP that is the lookup of the packet's
+ * flow, STEP_FIND_CONFIRMED.
+ */
 static __always_inline enum step hook_parse(hook_context *context, struct scratch *scratch, bool egress);
 
 /* Returns the verdict for a packet that leaves the pipeline early. "step" says why it leaves. */

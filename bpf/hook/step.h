@@ -19,7 +19,10 @@ enum step {
 	STEP_TRACK_UNCONFIRMED_REPLY,
 	STEP_TRACK_DELETED,
 	STEP_TRACK_HEADER, /* the target has not acknowledged the PROXY header yet */
-	/* The packet could open a connection without a PROXY header, so it is replaced with a probe. */
+	/*
+	 * Forwarding the packet could open a connection that lacks its PROXY header. The packet is replaced with a
+	 * probe, which tests whether the target still has the connection.
+	 */
 	STEP_GUARD_PROBE,
 	STEP_CONFIRM,
 	STEP_TRANSLATE,

@@ -73,8 +73,9 @@ __noinline int fix_checksum(hook_context *context, struct packet *packet, __u32 
 	    bpf_l4_csum_replace(context, offset, 0, header_delta, flags))
 		return 0;
 	/*
-	 * bpf_l4_csum_replace() does not add the address change to skb->csum, because in IPv4 the new header checksum
-	 * cancels that change out. IPv6 has no header checksum, so update skb->csum here.
+	 * bpf_l4_csum_replace() does not add the address change to skb->csum, the sum over the whole packet. In IPv4,
+	 * the updated header checksum cancels the address change out, so the sum stays correct. IPv6 has no header
+	 * checksum, so update skb->csum here.
 	 */
 	if (v6)
 		hook_update_checksum(context, address_delta);
@@ -87,7 +88,10 @@ static __always_inline bool hook_fix_checksum(hook_context *context, const struc
 	return fix_checksum(context, (struct packet *)packet, address_delta, header_delta);
 }
 
-/* The ENCAP and FIXED_GSO flags make the kernel split an encapsulated GSO packet into segments of the original size. */
+/*
+ * Makes room for a tunnel's headers. The ENCAP flags tell the kernel how to segment an encapsulated GSO packet.
+ * FIXED_GSO keeps the original segment size.
+ */
 static __always_inline bool hook_make_room(hook_context *context, struct tunnel tunnel)
 {
 	__u64 outer = (tunnel.family == FAMILY_V4 ? BPF_F_ADJ_ROOM_ENCAP_L3_IPV4 : BPF_F_ADJ_ROOM_ENCAP_L3_IPV6) |
@@ -137,7 +141,7 @@ static __always_inline void tc_begin(hook_context *context, struct packet *packe
 		bpf_skb_pull_data(context, min_u32(context->len, HEADERS));
 	*packet = (struct packet){
 		.interface = context->ifindex,
-		/* A VLAN tag counts even if it was stripped, because the packet still belongs to a VLAN device. */
+		/* Set PACKET_VLAN even if the tag was stripped: the packet still belongs to a VLAN device. */
 		.flags = (context->vlan_present ? PACKET_VLAN : 0) | (context->gso_size ? PACKET_GSO : 0),
 		.gso_size = context->gso_size,
 		.egress = egress,

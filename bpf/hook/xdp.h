@@ -136,8 +136,9 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 }
 
 /*
- * Drops a refused packet, or passes it to the TC program weir_ingress, which counts all passed packets. Packets that
- * need an RST or ICMP error are passed too, because the answer may need a larger buffer.
+ * Returns the verdict for a packet that XDP does not forward. A packet that must be dropped silently is counted and
+ * dropped here. All others are passed to the TC program weir_ingress, which counts them. That includes packets that
+ * must be answered with an RST or an ICMP error, because the answer may not fit into the XDP buffer.
  */
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress)
 {

@@ -4,14 +4,14 @@
  * addressed to its MAC or through a tunnel, and replies to the client directly. So a connection's state is derived from
  * the client's packets alone:
  *
- * - The ACK that follows the SYN confirms the flow. If no SYN was seen, any packet at least a second after the first
- *   packet confirms it, as for UDP.
- * - The client's FIN closes the flow. The record stays, because the target may still be sending.
+ * - The ACK that follows the SYN confirms the flow, which is then no longer half-open. If no SYN was seen, the flow is
+ *   confirmed as in UDP: by any packet that arrives at least a second after the first.
+ * - The client's FIN closes the flow. The flow's record stays, because the target may still be sending.
  * - The client's RST is handled as in nat.h.
  *
- * This host cannot verify a DSR client's address, so these flows share the table quota of UDP flows; see
- * flow/capacity.h. A packet without a record still goes to the target that the hash selects, which is the same on every
- * node.
+ * This host never sees the SYN-ACK, so it cannot verify the client's address. DSR flows therefore share the quota that
+ * limits UDP flows in the flow table; see flow/capacity.h. A packet without a flow record is still forwarded. A hash
+ * selects its target, and gives the same result on every node.
  */
 #ifndef WEIR_MODE_DSR_H
 #define WEIR_MODE_DSR_H
@@ -21,8 +21,8 @@
 #include "select/listener.h"
 
 /*
- * The assumed size of a client's first window. Any packet within the window confirms the flow, because earlier packets
- * may have been lost.
+ * The assumed size of a client's first TCP window, in bytes. The client's first ACK may be lost, so any ACK whose
+ * sequence number is within this window confirms the flow.
  */
 #define FIRST_WINDOW 65536
 
@@ -44,11 +44,12 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * No reply matches a flow that has a source address but no source port. So this flow never conflicts with a
-	 * flow that reaches the same target through another VIP.
+	 * Set a translated source address, but leave the translated source port 0. No lookup of a reply matches this
+	 * combination. So two DSR flows never conflict, even if they lead from the same client port to the same target
+	 * through different VIPs.
 	 */
 	flow->source = SOURCE_VIP;
-	flow->answered = ANSWERED_UNPROVEN; /* DSR sees no replies, so a timeout is not the target's fault */
+	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so don't blame the target for a timeout */
 	flow->syn_time = 0;
 	if (tcp && flow->state == FLOW_SYN_SENT)
 		flow->acknowledgment = bpf_ntohl(tcp->seq) + 1;
@@ -73,7 +74,7 @@ static __always_inline bool dsr_request_confirms(hook_context *context, const st
 		record_write(entry, HALF_OPEN);
 	if (!dsr_follows_syn(context, packet, &entry->flow))
 		return entry->flow.state == FLOW_GUEST || is_a_second_old(&entry->flow, settings);
-	entry_apply(entry, ON_SYN_ACK, 0); /* the ACK shows that the client got a SYN-ACK */
+	entry_apply(entry, ON_SYN_ACK, 0); /* the SYN-ACK bypassed this host, but the client's ACK implies it */
 	return true;
 }
 
@@ -83,8 +84,8 @@ static __always_inline struct closing dsr_closing(__u8 tcp_flags)
 }
 
 /*
- * Fills the rewrite for direct server return. Its destination is used only for routing and as the tunnel's destination;
- * the packet keeps the VIP.
+ * Fills in "rewrite" for direct server return. The target's address in rewrite->destination is used only for routing
+ * and for the tunnel's outer header. The packet's own destination remains the VIP.
  */
 static __always_inline void dsr_rewrite(struct rewrite *rewrite, const struct flow *flow,
 					const struct flow_addresses *addresses, __u8 family)
@@ -130,8 +131,8 @@ static __always_inline bool dsr_forward(hook_context *context, const struct pack
 		if (!source)
 			return false;
 		/*
-		 * For IP in IP within one address family, pass the tunnel as a constant, so that the compiler removes the other
-		 * branches.
+		 * Both calls do the same. The first handles IPv4 in IPv4 and IPv6 in IPv6. Its tunnel argument is a
+		 * constant, so the compiler can omit the code for other tunnel types.
 		 */
 		if (!(rewrite->tunnel.family == same_family.family && !rewrite->tunnel.port ?
 			      tunnel_wrap(context, packet, same_family, source, rewrite->destination.address) :

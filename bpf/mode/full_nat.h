@@ -31,8 +31,8 @@ static __always_inline bool is_in_network_of(const struct target *target, const 
 }
 
 /*
- * Whether a target is on this host. Such a target needs no full NAT, because its replies pass through the data path
- * anyway. Moreover, the kernel would drop an incoming packet whose source is a local address.
+ * Whether a target is on this host. A local target normally gets no full NAT, because its replies pass through the data
+ * path anyway. Full NAT would also give incoming packets a local source address, and the kernel drops such packets.
  */
 __noinline bool is_on_this_host(struct target *target)
 {
@@ -47,9 +47,10 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 		return false;
 	/*
 	 * A target on this host may be its own client, as when a Kubernetes node calls its own API server. Such a flow
-	 * needs a translated source. Otherwise, after the VIP has moved to a peer, the peer would forward the client's
-	 * packets back here with this host's address as their source, and the kernel would drop them. Loopback clients
-	 * are exempt, because their packets never leave this host.
+	 * needs a translated source in order to survive a failover. Once a peer has the VIP, the client's packets go to
+	 * that peer, which forwards them back here. Without translation, they would arrive with this host's address as
+	 * their source, and the kernel would drop them. Loopback clients are exempt, because their packets never leave
+	 * this host.
 	 */
 	if (is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
@@ -57,9 +58,9 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 }
 
 /*
- * Sets up a new flow for full NAT and chooses its source address. The address that the client connected to may serve as
- * the source, but only if it belongs to this host. This must be checked, because a wildcard listener also accepts
- * packets for other hosts.
+ * Sets up a new flow for full NAT and chooses its source address. The packet's original destination can be the source
+ * only if that address belongs to this host. A wildcard listener also accepts packets that are addressed to other
+ * hosts, so its destination addresses must be checked.
  */
 static __always_inline enum reason full_nat_begin(struct flow_entry *entry, const struct service *service,
 						  const struct target *target)
@@ -71,9 +72,10 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	if (flow->source)
 		return REASON_NONE;
 	/*
-	 * Use the VIP as the source if the VIP is in the target's subnet. Also use the VIP if the target is on this
-	 * host, because no route supplies a source address for a local target. A local target gets full NAT only if it
-	 * is its own client, so it is known to reach the VIP.
+	 * Use the VIP as the source in two cases:
+	 * - The VIP is in the target's subnet.
+	 * - The target is on this host, so no route supplies a source address. The target can reach the VIP, because
+	 *   here it is also the client that connected to the VIP; see translates_source().
 	 */
 	if ((is_in_network_of(target, entry->addresses.vip) || is_on_this_host((struct target *)target)) &&
 	    (service->flags & SERVICE_HAS_VIP || is_own_address(flow->family, entry->addresses.vip))) {
@@ -114,7 +116,10 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 	else
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
-	/* The reply's destination is the VIP if the flow has SOURCE_VIP. Otherwise the lookup ignores this field. */
+	/*
+	 * A flow with SOURCE_VIP uses its VIP as the NAT source, so its replies are addressed to the VIP. For other
+	 * flows, the lookup ignores the key's VIP.
+	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
 	entry->flow.source_port = key->destination_port;
@@ -147,8 +152,8 @@ static __always_inline void full_nat_rewrite(struct rewrite *rewrite, const stru
 }
 
 /*
- * Sets an ICMP error's source to the flow's translated address, even if a router sent the error. Networks may drop
- * packets with any other source address.
+ * Sets an ICMP error's source to the flow's translated address, even if a router sent the error. With any other source
+ * address, the network may drop the packet.
  */
 static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet)
 {
@@ -156,10 +161,11 @@ static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const
 }
 
 /*
- * Keeps a half-open flow alive when its client sends the first RST. Returns whether the flow was kept. The target may
- * still have an old connection on this source port, for example after a flood. The target then answers the SYN with an
- * ACK, and the client's RST ends the old connection. The port is now free at the target, so the flow keeps it for the
- * client's next SYN.
+ * Keeps a half-open flow alive when its client sends the first RST. Returns whether the flow was kept.
+ *
+ * The target may still have an old connection on the flow's NAT source port, for example after a SYN flood. The target
+ * then answers the SYN with a plain ACK. The client replies with an RST, which ends the old connection at the target.
+ * The flow keeps the port, so that the client's retransmitted SYN can use it.
  */
 static __always_inline bool full_nat_outlives_reset(const struct packet *packet, struct flow_entry *entry)
 {
@@ -172,9 +178,9 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 }
 
 /*
- * Whether a client's packet could reach the old connection of another client. The target may still have such a
- * connection on this source port, until it sends a SYN-ACK. is_direct_reply() protects the opposite direction: it keeps
- * the old connection's data from reaching the new client.
+ * Whether a client's packet could end up in another client's old connection at the target. NAT source ports are reused,
+ * and only the target's SYN-ACK proves that the port's previous connection is gone. is_direct_reply() protects the
+ * opposite direction: it keeps the old connection's data from reaching the new client.
  */
 static __always_inline bool full_nat_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
@@ -183,7 +189,7 @@ static __always_inline bool full_nat_may_reach_earlier(const struct packet *pack
 }
 
 /*
- * Records that the source port enters TIME-WAIT at the target, if this FIN shows that the target closes first.
+ * If this FIN shows that the target closes first, records that the target will hold the NAT source port in TIME-WAIT.
  * acknowledges_fin is true if the packet comes from the target and acknowledges the client's FIN.
  */
 static __always_inline void full_nat_note_fin(hook_context *context, const struct packet *packet, struct flow *flow,

@@ -8,8 +8,9 @@
  * - when a flow is confirmed and when it is closed, for mode_lifecycle.h;
  * - how the flow's packets and ICMP errors are rewritten, for mode_rewrite.h.
  *
- * The forwarding modes are in nat.h, full_nat.h and dsr.h. Two layers can be added to NAT or full NAT: splice.h for
- * flows whose handshake this host has proxied, and proxy_protocol.h for flows that begin with a PROXY header.
+ * The forwarding modes are in nat.h, full_nat.h and dsr.h. Two optional layers can be added to NAT or full NAT.
+ * splice.h handles flows for which this host did separate TCP handshakes with the client and the target.
+ * proxy_protocol.h handles flows that begin with a PROXY protocol header.
  */
 #ifndef WEIR_MODE_MODE_H
 #define WEIR_MODE_MODE_H

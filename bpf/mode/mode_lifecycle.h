@@ -28,7 +28,10 @@ static __always_inline bool mode_is_plain_listener(const struct service *service
 				   SERVICE_PROXY_V2));
 }
 
-/* Whether the fast path can handle a listener's SYNs, because they need only a target and a flow record. */
+/*
+ * Whether the fast path can handle this listener's SYNs. The fast path can only choose a target and create a flow
+ * record, which is enough for plain NAT and for direct server return.
+ */
 static __always_inline bool mode_has_fast_syn(const struct service *service)
 {
 	return mode_is_plain_listener(service) || service->flags & SERVICE_DSR;
@@ -60,7 +63,10 @@ static __always_inline void mode_begin(hook_context *context, const struct packe
 	nat_note_early_fin(context, packet, entry);
 }
 
-/* Gives a new flow its listener's mode in the fast path, which supports only NAT and direct server return. */
+/*
+ * Sets a new flow's forwarding mode from its listener. This variant of mode_choose() is for the fast path, which
+ * supports only NAT and direct server return.
+ */
 static __always_inline void mode_choose_fast(hook_context *context, const struct packet *packet, struct flow *flow,
 					     const struct service *service, const struct target *target)
 {
@@ -69,7 +75,8 @@ static __always_inline void mode_choose_fast(hook_context *context, const struct
 }
 
 /*
- * Gives the new flow in scratch->entry its listener's mode. Returns REASON_NONE, or the reason why that is impossible.
+ * Sets the forwarding mode of the new flow in scratch->entry from its listener. Returns REASON_NONE, or the reason why
+ * the flow cannot use that mode.
  */
 __noinline enum reason mode_choose(hook_context *context, struct scratch *scratch)
 {
@@ -96,8 +103,8 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 		set_first_sequence(flow, bpf_ntohl(tcp->seq) + 1);
 	}
 	/*
-	 * A connection that was adopted mid-stream cannot use full NAT or the PROXY protocol. This node does not know
-	 * which source port the connection had, or whether its target got the PROXY header.
+	 * A connection that was adopted mid-stream (this node never saw its SYN) cannot use full NAT or the PROXY
+	 * protocol. This node knows neither the translated source port nor whether the target got the PROXY header.
 	 */
 	if (is_in(PICKED_UP, flow->state) && (is_full_nat(flow) || flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)))
 		return is_expiry_paused(settings, jiffies()) ? REASON_FLOW_PENDING : REASON_CONNECTION_UNKNOWN;
@@ -105,8 +112,9 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 }
 
 /*
- * Whether a client's packet is the RST that answers a SYN challenge (flow/syn_challenge.h). If so, the client's address
- * counts as verified from now on.
+ * Whether a client's packet is the RST that answers a SYN challenge. The challenge is an ACK with a secret number,
+ * which tests whether the SYN's source address is forged (flow/syn_challenge.h). A correct RST marks the address as
+ * verified.
  */
 __noinline bool mode_accepts_proof(hook_context *context, struct packet *packet)
 {
@@ -118,8 +126,8 @@ __noinline bool mode_accepts_proof(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether a refused SYN of this flow is retried on another target. SNI-routed (spliced) flows are excluded, because the
- * SYN proxy does its own retries.
+ * Whether this flow's SYN is sent to another target if the first target refuses it. Always false for an SNI-routed
+ * (spliced) flow: there, the code that proxies the handshake does its own retries.
  */
 static __always_inline bool mode_may_repeat_syn(const struct flow *flow)
 {
@@ -150,15 +158,19 @@ static __always_inline bool mode_finds_source(struct scratch *scratch)
 	return !is_full_nat(&scratch->entry.flow) || port_is_available(scratch);
 }
 
-/* Whether the target has yet to acknowledge the flow's PROXY header. If so, hook_track_header() handles the packets. */
+/*
+ * Whether the target has not yet acknowledged the flow's PROXY header. Until it has, hook_track_header() handles the
+ * flow's packets.
+ */
 static __always_inline bool mode_header_is_pending(const struct flow *flow)
 {
 	return header_is_pending(flow);
 }
 
 /*
- * Whether the flow has delivered its PROXY header. The client must then be kept from opening a second connection, which
- * would have no header; see mode/proxy_guard.h.
+ * Whether the flow has delivered its PROXY header, and so needs the checks in mode/proxy_guard.h. These checks keep the
+ * client from opening a second connection through the same flow. That connection would have no PROXY header, so the
+ * client could forge one.
  */
 static __always_inline bool mode_is_guarded(const struct flow *flow)
 {
@@ -166,15 +178,19 @@ static __always_inline bool mode_is_guarded(const struct flow *flow)
 }
 
 /*
- * Whether a client's packet on this confirmed flow could open a connection without a PROXY header. If so, a probe is
- * sent instead of the packet.
+ * Whether a client's packet on this established flow could open a new connection at the target, which would lack a
+ * PROXY header. Such a packet is replaced with a probe: an empty SYN-ACK that tests whether the target still has the
+ * old connection. See mode/proxy_guard.h.
  */
 static __always_inline bool mode_confirmed_needs_probe(hook_context *context, struct packet *packet, struct flow *flow)
 {
 	return mode_is_guarded(flow) && may_open_connection(context, packet, flow);
 }
 
-/* Like mode_confirmed_needs_probe(), but for the half-open or replicated flow in scratch->entry. */
+/*
+ * Whether a client's packet could open a connection without a PROXY header at the target, and so must be replaced with
+ * a probe (mode/proxy_guard.h). The flow in scratch->entry is half open, or is a replica of a peer's flow.
+ */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {
 	return mode_is_guarded(&scratch->entry.flow) && guard_unconfirmed(context, scratch);
@@ -203,7 +219,7 @@ static __always_inline bool mode_is_single_use(const struct flow *flow)
 	return flow->mode & (MODE_FULL_NAT | MODE_PROXY);
 }
 
-/* Whether a client's SYN must open a new flow even though it matches this confirmed flow. */
+/* Whether a client's SYN must open a new flow, although an established flow has the same addresses and ports. */
 static __always_inline bool mode_reopens(const struct flow *flow, const struct service *service)
 {
 	return mode_proxies_handshake(flow) || mode_is_single_use(flow) ||
@@ -212,8 +228,8 @@ static __always_inline bool mode_reopens(const struct flow *flow, const struct s
 }
 
 /*
- * Whether a packet is only a retransmission. "flow" is the flow that the packet would open, and "opened" is the
- * existing half-open flow.
+ * Whether a packet retransmits the first packet of the existing half-open flow "opened". "flow" is the new flow that
+ * would be created from the packet.
  */
 static __always_inline bool mode_repeats(const struct flow *opened, const struct flow *flow)
 {
@@ -224,8 +240,9 @@ static __always_inline bool mode_repeats(const struct flow *opened, const struct
 }
 
 /*
- * Whether a client's packet on a half-open flow must be dropped, because it could reach another client's earlier
- * connection at the target.
+ * Whether a client's packet on a half-open flow must be dropped to protect another client. Full NAT reuses source
+ * ports. Until the target sends a SYN-ACK, it may still have another client's old connection on this flow's port, and
+ * the packet could reach that connection.
  */
 static __always_inline bool mode_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
@@ -241,7 +258,7 @@ static __always_inline bool mode_completes_handshake(hook_context *context, cons
 	return flow->state == FLOW_SYN_RECEIVED && acknowledges_syn_ack(context, packet, flow);
 }
 
-/* Applies a client's packet to its half-open flow, and returns whether it confirms the flow. */
+/* Updates a half-open flow for a packet from its client, and returns whether the flow is now established. */
 static __always_inline bool mode_request_confirms(hook_context *context, const struct packet *packet,
 						  struct flow_entry *entry, const struct settings *settings)
 {
@@ -251,14 +268,17 @@ static __always_inline bool mode_request_confirms(hook_context *context, const s
 	       nat_request_confirms(context, packet, entry, settings);
 }
 
-/* Whether a target's packet would change its half-open flow. */
+/* Whether a packet from the target would change the state of its half-open flow. */
 static __always_inline bool mode_reply_matters(const struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)
 {
 	return nat_reply_matters(packet, flow, settings);
 }
 
-/* Applies a reply that has passed the reverse path check to its half-open flow, and returns whether it confirms the flow. */
+/*
+ * Updates a half-open flow for a packet from its target, and returns whether the flow is now established. The packet
+ * must have passed the reverse path check.
+ */
 static __always_inline bool mode_reply_confirms(hook_context *context, const struct packet *packet,
 						struct flow_entry *entry, const struct settings *settings)
 {
@@ -269,8 +289,9 @@ static __always_inline bool mode_reply_confirms(hook_context *context, const str
 }
 
 /*
- * Whether a target's packet acknowledges the client's FIN. This is not tracked for an SNI-routed (spliced) flow,
- * because only a completed handshake can replace such a flow.
+ * Whether a target's packet acknowledges the client's FIN. This ACK shows that the target has closed, so that the
+ * client's next SYN may replace the flow at once. Always false for an SNI-routed (spliced) flow, which is never
+ * replaced by a SYN alone, but only by a completed handshake.
  */
 static __always_inline bool mode_acknowledges_fin(hook_context *context, const struct packet *packet,
 						  const struct flow *flow)
@@ -278,7 +299,7 @@ static __always_inline bool mode_acknowledges_fin(hook_context *context, const s
 	return !is_spliced(flow) && acknowledges_client_fin(context, packet, flow);
 }
 
-/* Returns the event and the flags that a FIN or an RST applies to its flow. */
+/* Returns the state machine event (such as ON_CLOSE) and the flow flags that result from a FIN or an RST. */
 static __always_inline struct closing mode_close(hook_context *context, const struct packet *packet, struct flow *flow,
 						 enum direction direction)
 {

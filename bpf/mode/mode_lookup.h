@@ -11,7 +11,8 @@
 #include "mode/splice.h"
 
 /*
- * Builds the lookup key for a packet that contains the client's real address. Only full-NAT replies lack that address.
+ * Builds the lookup key for a packet that contains the client's real address. That is true of every packet except a
+ * target's reply in full NAT mode.
  */
 static __always_inline void mode_plain_key(struct flow_entry *entry, __u8 family, const struct flow_key *key,
 					   enum direction direction, const struct settings *settings)
@@ -51,13 +52,19 @@ static __always_inline bool mode_proxies_handshake(const struct flow *flow)
 	return is_spliced(flow);
 }
 
-/* Whether this host answers the SYNs for a listener. Such a listener cannot adopt connections mid-stream. */
+/*
+ * Whether this host answers a listener's SYNs itself, as it does for SNI routing. Such a listener cannot take over a
+ * connection whose handshake it did not see.
+ */
 static __always_inline bool mode_proxies_listener(const struct service *service)
 {
 	return service && service->flags & SERVICE_SNI;
 }
 
-/* Whether this listener's packets must be passed on to the SYN proxy (weir_hello) if they have no confirmed flow. */
+/*
+ * Whether a packet for this listener must be passed to the SYN proxy (the program weir_hello). This applies only to
+ * packets without a confirmed flow (one whose handshake has completed).
+ */
 static __always_inline bool mode_hands_over_listener(const struct service *service)
 {
 	return !hook_proxies_handshakes() && mode_proxies_listener(service);

@@ -9,7 +9,7 @@
 #include "mode/proxy_protocol.h"
 #include "mode/splice.h"
 
-/* A flow's mode without its flags. */
+/* Returns a flow's forwarding mode (NAT, full NAT or DSR), without option bits such as MODE_PROXY. */
 static __always_inline enum flow_mode base_mode(const struct flow *flow)
 {
 	return flow->mode & (MODE_FULL_NAT | MODE_DSR);
@@ -51,8 +51,9 @@ __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direct
 }
 
 /*
- * Returns a value that depends on all flow fields that mode_rewrite() has read. Pass the value to flow_is_unchanged().
- * The data dependency makes the CPU read those fields first, and validate the record afterwards.
+ * Returns a value computed from all flow fields that mode_rewrite() has read without a lock. Pass the value to
+ * flow_is_unchanged(), which checks that the flow record was not reused meanwhile. The data dependency keeps the CPU
+ * from running that check before it has read the fields.
  */
 static __always_inline __u32 rewrite_dependency(const struct rewrite *rewrite)
 {
@@ -143,9 +144,9 @@ static __always_inline bool mode_apply(hook_context *context, struct scratch *sc
 /* The following functions are for ICMP errors. */
 
 /*
- * Fills in scratch->rewrite for an ICMP error about an unconfirmed flow. Before the SYN-ACK, the error can only be
- * about the SYN. If the flow has a PROXY header, that SYN's sequence number was shifted, so the rewrite must undo the
- * shift.
+ * Fills in scratch->rewrite for an ICMP error about a half-open flow. Before the SYN-ACK, the error can only quote the
+ * SYN. With the PROXY protocol, the SYN's sequence number was shifted to make room for the PROXY header. The rewrite
+ * must undo that shift in the quoted SYN.
  */
 static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum direction direction)
 {
@@ -155,15 +156,18 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 }
 
 /*
- * Whether this path MTU may be reported in an ICMP error. The error goes to the target if to_target is set, and
- * otherwise to the client.
+ * Whether an ICMP error may report this path MTU. to_target is true for an error sent to the target, and false for an
+ * error sent to the client. See SHARED_MTU_MIN for why a full-NAT target is not sent small MTUs.
  */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {
 	return !to_target || !(rewrite->mode & MODE_FULL_NAT) || mtu >= SHARED_MTU_MIN;
 }
 
-/* Whether this listener's ICMP errors can be forwarded without a flow record. The target is then selected by hash. */
+/*
+ * Whether this listener's ICMP errors can be forwarded without a flow record, by hashing to select the target. This is
+ * the case with direct server return.
+ */
 static __always_inline bool mode_needs_no_record(const struct service *service)
 {
 	return service && service->flags & SERVICE_DSR;

@@ -11,9 +11,11 @@
 #include "packet/rewrite.h"
 
 /*
- * Whether a target's replies to this client would pass through the data path, as NAT requires. They do not if the
- * client has the target's address or a loopback address. The exception is a loopback client with a loopback target: all
- * their packets pass through the loopback interface, even if the addresses are equal.
+ * Whether a target's replies to this client would pass through the data path, as NAT requires.
+ *
+ * - A loopback client needs a loopback target. All their packets then pass through the loopback interface, even if the
+ *   two addresses are equal.
+ * - Any other client must not have the target's address, or the target would deliver the replies to itself.
  */
 static __always_inline bool nat_can_answer(const struct target *target, const __be32 *client)
 {
@@ -47,8 +49,8 @@ static __always_inline void nat_rewrite(struct rewrite *rewrite, const struct fl
 }
 
 /*
- * Keeps an ICMP error's source address if a router sent the error. Only the target's own errors get the VIP as their
- * source.
+ * Adjusts the NAT rewrite for an ICMP error. An error from the target gets the VIP as its source address. An error from
+ * a router keeps the router's address.
  */
 static __always_inline void nat_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet,
 					     const struct quote *quote)
@@ -60,8 +62,9 @@ static __always_inline void nat_icmp_rewrite(struct rewrite *rewrite, const stru
 }
 
 /*
- * Records a client's FIN on a flow that was adopted mid-stream and is still unconfirmed, because no later packet would
- * show that the client has closed. Returns whether the packet is such a FIN.
+ * Records a client's FIN on a flow that this node adopted mid-stream, without seeing its handshake. The flow is still
+ * unconfirmed, but the FIN must be recorded now, because no later packet would show that the client has closed. Returns
+ * whether the packet is such a FIN.
  */
 static __always_inline bool nat_note_early_fin(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry)
@@ -74,14 +77,15 @@ static __always_inline bool nat_note_early_fin(hook_context *context, const stru
 }
 
 /*
- * Applies a client's packet to its half-open flow, and returns whether it confirms the flow.
+ * Applies a client's packet to its half-open flow, and returns whether the packet confirms the flow.
  *
- * A TCP flow is confirmed by the ACK of the target's SYN-ACK. An RST may be forged, so it removes only a flow that
- * is still in its handshake, which the next SYN can restart. It never removes a guest (FLOW_GUEST).
+ * A TCP flow is confirmed when the client acknowledges the target's SYN-ACK. A client's RST may be forged, so it
+ * removes the flow only during the handshake, when the client's next SYN can open the flow again. An RST never removes
+ * a FLOW_GUEST flow, which is unconfirmed only because the table was full.
  *
- * The address of a UDP client cannot be verified. A UDP flow is confirmed by a datagram that follows a reply, or by
- * any datagram at least a second after the first. So neither a single query nor a flood of single datagrams confirms a
- * flow.
+ * UDP has no handshake that verifies the client's address. A UDP flow is confirmed by a datagram that follows a reply,
+ * or by any datagram at least a second after the first. So neither a single query nor a flood of single datagrams
+ * confirms a flow.
  */
 static __always_inline bool nat_request_confirms(hook_context *context, const struct packet *packet,
 						 struct flow_entry *entry, const struct settings *settings)
@@ -161,8 +165,8 @@ static __always_inline bool nat_reply_confirms(hook_context *context, const stru
 }
 
 /*
- * Returns the event and flags for a FIN or RST. acknowledges_fin is true if the packet comes from the target and
- * acknowledges the client's FIN.
+ * Returns the state machine event and the flow flags that a FIN or an RST causes. acknowledges_fin is true if the
+ * packet comes from the target and acknowledges the client's FIN.
  */
 static __always_inline struct closing nat_closing(__u8 tcp_flags, enum direction direction, bool acknowledges_fin)
 {

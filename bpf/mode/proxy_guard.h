@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Keeps a client from opening a second connection through a flow whose PROXY header was already delivered. That
- * connection would begin with the client's own bytes, so the client could forge a PROXY header.
+ * Keeps a client from opening a second connection through a flow whose PROXY header was already delivered. The second
+ * connection would get no PROXY header from Weir, so the client could send a forged one as its first bytes.
  *
  * A target with SYN cookies opens a connection for any ACK with a valid cookie, unless it already has a socket for
- * these ports. Linux accepts a cookie for two minutes, and with any sequence number if the acknowledgment number is
- * shifted by the same amount. So checking sequence numbers would not help. Instead, a client's packet is forwarded only
- * while the target is certain to still have its socket:
+ * these ports. So once the target has closed its socket, the client could reuse the first connection's cookie. Linux
+ * accepts a cookie for two minutes. Checking sequence numbers would not help, because the cookie stays valid if the
+ * client shifts its sequence and acknowledgment numbers by the same amount. Instead, a client's packet is forwarded
+ * only while the target is certain to still have its socket:
  *
  *   after this event                 the socket may be gone    the client's packets that are blocked
  *   an RST                           at once                   all but RSTs, until the target sends again a second later
@@ -26,18 +27,18 @@
 #include "flow/record.h"
 #include "mode/proxy_protocol.h"
 
-#define TARGET_COOKIE_SECONDS 125 /* Linux accepts a SYN cookie for two periods of 60 s */
+#define TARGET_COOKIE_SECONDS 125 /* Linux accepts a SYN cookie for up to 120 s; this adds a margin */
 #define FIN_WAIT_SECONDS 55 /* shorter than both Linux's TIME-WAIT and its default net.ipv4.tcp_fin_timeout */
 
 /*
- * After a takeover from a peer, a flow waits at most 1/10 of a second for the target to answer a probe. The wait is
- * short because the answer may go to another node.
+ * After this node takes over a peer's flow, it waits at most 1/10 of a second for the target to answer a guard probe.
+ * The wait is short because the answer may be routed to another node and never arrive here.
  */
 #define GUARD_TIMEOUT_DIVISOR 10
 
-/* The bits of flow.answered after a flow with a PROXY header has been confirmed. */
-#define GUARD_FIN_AGE 0x7f /* 1 + the flow's age in seconds when the target sent its FIN; 0: not known */
-#define GUARD_FIN_TRUSTED 0x80 /* if the target closes last, the flow will get FLOW_CLOSED_BY_TARGET */
+/* Once a flow with a PROXY header is confirmed (its handshake is complete), flow.answered holds these bits. */
+#define GUARD_FIN_AGE 0x7f /* the flow's age in seconds at the target's FIN, plus 1; 0 if unknown */
+#define GUARD_FIN_TRUSTED 0x80 /* FLOW_CLOSED_BY_TARGET can be relied on; see guard_note_client_fin() */
 
 static __always_inline __u32 age_seconds(const struct flow *flow, const struct settings *settings)
 {
@@ -47,12 +48,18 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 /* Whether the target may already have closed its socket for this connection, judging by the FINs seen so far. */
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
-	/* A flow in FLOW_GUEST_CLOSING has no GUARD_* bits, because it is still half open. */
+	/*
+	 * FLOW_GUEST_CLOSING: the target has sent a FIN, but the flow was never confirmed, because the table was full.
+	 * Only confirmed flows have GUARD_* bits.
+	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
-	/* The socket may also be gone if the flow has FLOW_REOPENING, because a new SYN ends the target's TIME-WAIT. */
+	/*
+	 * FLOW_REOPENING means that the client has sent a new SYN from the same port. That SYN ends the target's
+	 * TIME-WAIT, so the socket may be gone in this case too.
+	 */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
 		return true;
@@ -61,8 +68,8 @@ static __always_inline bool may_be_closed(const struct flow *flow, bool has_data
 }
 
 /*
- * Whether a client's packet could open a new connection at the target. This function has no side effects, so XDP can
- * still leave the packet to TC afterwards.
+ * Whether a client's packet could open a new connection at the target. This function has no side effects. So the XDP
+ * program can call it and still leave the packet to the TC program afterwards.
  */
 __noinline bool may_open_connection(hook_context *context, struct packet *packet, struct flow *flow)
 {
@@ -79,10 +86,13 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 }
 
 /*
- * Records a client's FIN. Call this function before the FIN is applied to the flow. If the target closes last, its
- * close is recognized by its ACK of the client's FIN. This method is reliable only if all of the client's FINs had the
- * same sequence number and the flow is not SYN-proxied (spliced). GUARD_FIN_TRUSTED is set if both conditions hold, or
- * if the target sent its FIN first.
+ * Records a client's FIN. Call this function before the FIN is applied to the flow.
+ *
+ * If the client closes first, the data path detects the target's close by the target's FIN and its ACK of the client's
+ * FIN. It then sets FLOW_CLOSED_BY_TARGET. GUARD_FIN_TRUSTED means that the guard can rely on that flag. This function
+ * sets GUARD_FIN_TRUSTED in either of two cases:
+ * - All of the client's FINs had the same sequence number, and the flow is not SYN-proxied (spliced).
+ * - The target sent its FIN first.
  */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {
@@ -113,8 +123,9 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 }
 
 /*
- * Whether a peer's replicated flow must still wait for the target to answer a probe. The probe is needed because the
- * peer may have died before it could report that the connection closed. The first call starts the wait.
+ * Whether the client's packets must still be blocked for a shadow (a replica of a peer's flow). The connection may have
+ * closed, and the peer may have died before it could report that. So the target first gets time to answer a guard
+ * probe. The first call starts the wait.
  */
 static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const struct settings *settings)
 {
@@ -125,8 +136,8 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Mark the probe as sent. The value is 1, because may_be_closed() also reads this field as GUARD_FIN_AGE, in
-	 * which 1 is the lowest age.
+	 * Mark the probe as sent with a nonzero value. may_be_closed() also reads this field, as GUARD_FIN_AGE. So use
+	 * 1, which stands for the lowest age there.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();
@@ -135,8 +146,9 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 }
 
 /*
- * Like may_open_connection(), but for the FLOW_GUEST or replicated flow in scratch->entry. For FLOW_GUEST it also
- * records the client's FIN or RST, which that state otherwise ignores.
+ * Like may_open_connection(), but for the unconfirmed flow in scratch->entry. That flow is either a replica of a peer's
+ * flow (FLOW_SHADOWED), or it found the table full (FLOW_GUEST). For FLOW_GUEST, this function also records the
+ * client's FIN or RST, which no other code does in that state.
  */
 __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch)
 {

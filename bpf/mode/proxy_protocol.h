@@ -3,10 +3,12 @@
  * The PROXY protocol (MODE_PROXY_V1, MODE_PROXY_V2), a layer on top of NAT or full NAT. The target gets a header with
  * the client's address before the client's first byte.
  *
- * The SYN's sequence number is lowered by the length of the header, so the header fills the gap up to the client's
- * first byte. Only packets before the header need that shift. The flow stays half open until the target has
- * acknowledged the header. After that, the fast path and peers treat it like any other flow. proxy/handshake.h
- * implements the steps.
+ * To make room for the header, the data path lowers the SYN's sequence number by the header's length. For example, with
+ * a 28-byte header, a SYN with number 1000 is sent as 972. The header takes the numbers 973 to 1000, and the client's
+ * data starts at 1001 as before. So only packets that precede the header need their numbers changed.
+ *
+ * The flow stays half open until the target has acknowledged the header. After that, the fast path and peer nodes treat
+ * it like any other flow. proxy/handshake.h implements the steps.
  */
 #ifndef WEIR_MODE_PROXY_PROTOCOL_H
 #define WEIR_MODE_PROXY_PROTOCOL_H
@@ -23,8 +25,8 @@ static __always_inline bool header_is_pending(const struct flow *flow)
 }
 
 /*
- * The sequence number of the client's first byte. Until the PROXY header is acknowledged, this number is stored in the
- * upper half of flow.recent_totals.
+ * Returns the sequence number of the client's first data byte. Valid only until the PROXY header is acknowledged,
+ * because the number is kept in the upper half of flow.recent_totals, which later holds traffic counts.
  */
 static __always_inline __u32 first_sequence(const struct flow *flow)
 {
@@ -55,7 +57,8 @@ static __always_inline bool acknowledges_header(const struct flow *flow, __u32 a
 }
 
 /*
- * Shifts the sequence or acknowledgment number of a packet that precedes the PROXY header. Returns the checksum delta.
+ * Adjusts a handshake packet for the PROXY header that will follow it. Lowers a client's sequence number by the
+ * header's length, or raises a target's acknowledgment number by that length. Returns the checksum delta.
  */
 static __always_inline __u32 header_shift_packet(hook_context *context, const struct packet *packet,
 						 const struct rewrite *rewrite)

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Chooses the source port of a new flow. It tries random ports (RFC 6056) and takes the one with the lowest enum
- * port_cost.
+ * Chooses the source port of a new flow. A search tries random ports (RFC 6056) and takes the port with the lowest cost
+ * (see enum port_cost).
  *
- * A target that closes a connection first keeps the port in TIME-WAIT. It accepts a new SYN from that port only if
- * the sequence number is higher than the old connection's last one, and the timestamp is not older (RFC 6191). A
- * different client meets these conditions only by chance, and waiting for TIME-WAIT to end would limit a target to a
- * few hundred connections per second. So the slot of a port in TIME-WAIT stores the high bits of the last sequence
- * number. Where possible, the port is given to a SYN with a higher sequence number, and that SYN's timestamp option is
- * removed. Later packets need no change.
+ * If the target closes a connection before the client does, the target keeps the source port in TIME-WAIT. It then
+ * accepts a new SYN from that port only under two conditions (RFC 6191). The sequence number must be higher than the
+ * old connection's last one, and the TCP timestamp must not be older. A different client meets these conditions only by
+ * chance. Waiting for TIME-WAIT to end would limit a target to a few hundred connections per second.
+ *
+ * So the port index (flow/port_index.h) stores the high bits of the last sequence number for each port in TIME-WAIT.
+ * Where possible, the search gives such a port to a SYN with a higher sequence number. The timestamp option is removed
+ * from that SYN. Later packets need no change.
  */
 #ifndef WEIR_MODE_SOURCE_PORT_H
 #define WEIR_MODE_SOURCE_PORT_H
@@ -18,17 +20,19 @@
 #include "select/listener.h"
 
 /*
- * How many ports a search tries. The number is high, because a given SYN can reuse fewer than half of the ports that
- * are in TIME-WAIT.
+ * How many ports a search tries. A SYN can safely reuse a port in TIME-WAIT only if its sequence number is ahead of the
+ * previous connection's. That is true for fewer than half of these ports, so many tries may be needed.
  */
 #define PORT_TRIES 64
 #define FRESH_TRIES 8 /* after this many tries, a recently used port is accepted */
 #define FLOOD_SAMPLE 16 /* a search assumes a SYN flood once it has found this many half-open flows */
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* consecutive tries with one source address */
 #define RESERVE_TRIES 4
-#define HANDSHAKE_SECONDS 2 /* how long a half-open flow's port is protected from unverified SYNs */
+/* For this long, a half-open flow's port cannot be taken by a SYN whose source address may be forged. */
+#define HANDSHAKE_SECONDS 2
 
-#define NEEDS_PROOF -2 /* returned instead of a slot position if the SYN must be challenged */
+/* The result of a port search if the client must first prove that its address is real (see flow/syn_challenge.h). */
+#define NEEDS_PROOF -2
 
 #define TIME_WAIT_SEQUENCE_SHIFT (16 + TIME_WAIT_CLOCK_BITS)
 #define TIME_WAIT_SEQUENCES (1 << (16 - TIME_WAIT_CLOCK_BITS))
@@ -36,8 +40,9 @@
 /* The side effects of giving a source port to a new flow, from the most harmless to the worst. */
 enum port_cost {
 	PORT_FRESH,
-	PORT_CLOSED, /* the new flow frees the record of a closed connection early */
-	PORT_TIME_WAIT, /* the target has the port in TIME-WAIT, so the new connection cannot use TCP timestamps */
+	PORT_CLOSED, /* a closed connection still holds the port, and its flow is removed before its timeout */
+	/* The target has the port in TIME-WAIT. The SYN's TCP timestamp is removed, so that the target accepts it. */
+	PORT_TIME_WAIT,
 	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
 	PORT_MAY_COLLIDE,
 	PORT_SILENT, /* the new flow ends a connection that has timed out or was reset by its client */
@@ -68,9 +73,9 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * Returns the cost of reusing a port for a SYN with this sequence number. If the port is in TIME-WAIT, the high bits of
- * the number must exceed the stored bits by at least 2. The margin is needed because the previous client may have sent
- * more data after the bits were stored.
+ * Returns the cost of reusing a port for a SYN with this sequence number. For a port in TIME-WAIT, the slot stores the
+ * high bits of the previous connection's sequence number. The SYN's high bits must be at least 2 higher. This margin is
+ * needed because the previous client may have sent more data after the bits were stored.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -92,7 +97,10 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 		return idle > settings->hz / 4 ? PORT_CLOSED : PORT_BUSY; /* wait 250 ms for the last ACK */
 	case FLOW_SILENT:
 		return PORT_SILENT;
-	/* The RST may be forged, so wait 2 s. If the connection is alive, its traffic clears FLOW_RESET by then. */
+	/*
+	 * FLOW_RESET means that the client sent an RST, which may be forged. So the port stays busy until the flow has
+	 * been idle for 2 s. If the connection is still alive, its next packets clear FLOW_RESET.
+	 */
 	case FLOW_ESTABLISHED:
 		return flags_of(word) & FLOW_RESET && idle > 2 * settings->hz ? PORT_SILENT : PORT_BUSY;
 	case FLOW_GUEST:
@@ -105,8 +113,9 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /*
- * Whether a listener uses the entry's translated source address and port. If so, the target's replies would be mistaken
- * for clients' packets. A listener's port range conflicts only on that listener's VIP.
+ * Whether the flow's translated source port conflicts with a listener. The target's replies to that port would then be
+ * mistaken for packets from clients. The caller has already checked that some listener uses the port. If the port may
+ * belong to a port range, it conflicts only if the flow's source address is the listener's VIP.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -118,7 +127,10 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 	return listener_at(source, entry->flow.source_port, entry->flow.protocol, entry->flow.family);
 }
 
-/* Returns a random port, in host order, from this node's share of the source ports. Returns 0 if the attempt fails. */
+/*
+ * Returns a random source port in host byte order. If the nodes of a cluster divide the ports among themselves, the
+ * port is from this node's share. Returns 0 if the chosen number is not an allowed source port.
+ */
 static __always_inline __u32 random_source_port(const struct settings *settings)
 {
 	__u32 drawn = settings->ports_first + bpf_get_prandom_u32() % settings->ports_count;
@@ -188,9 +200,9 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 }
 
 /*
- * Chooses between the cheapest source port found and the port of the oldest half-open flow. During a SYN flood the
- * half-open flow is evicted, so that idle real connections survive. At other times, a recent handshake is evicted only
- * as a last resort.
+ * Chooses between two results of a port search: the port with the lowest cost, and the port of the oldest half-open
+ * flow. During a SYN flood, the half-open flow is probably forged. Its port is then taken, so that idle real
+ * connections keep theirs. Without a flood, a recent handshake loses its port only as a last resort.
  */
 static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
 							   const struct settings *settings)
@@ -204,9 +216,11 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Ends the flow that uses a source port, unless the cost exceeds "most". The parameter "id" is normally NO_FLOW.
- * Otherwise it names a flow that was copied from a peer or during an upgrade, and that needs exactly this port. The
- * copied flow is never ended here. It displaces any non-established flow, whatever the cost.
+ * Frees a source port by ending the flow that holds it. The holder is ended only if the cost is at most "most".
+ *
+ * "id" is NO_FLOW when the port is for a new connection. Otherwise, "id" is a flow that was copied from a peer or
+ * during an upgrade. A copied flow cannot change its port, so it also evicts any holder that is not established,
+ * whatever the cost. Nothing happens if the copied flow is itself the holder.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -223,8 +237,9 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the entry's translated source address equals its VIP. If so, flow.source must be set to SOURCE_VIP, as it is
- * on peers. The reason is that lookups compare flow.source, and not the address that it stands for.
+ * Whether the flow's translated source address equals its VIP. flow.source can encode such an address in two ways: as
+ * SOURCE_VIP, or as an index into the map "sources". Lookups compare the encoded value, and peers use SOURCE_VIP. So
+ * the caller must also use SOURCE_VIP if this function returns true.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -235,8 +250,9 @@ static __always_inline bool is_own_vip(const struct flow_entry *entry)
 }
 
 /*
- * Whether the new flow's first packet is a SYN whose source address has not been verified. Returns false for UDP, which
- * cannot be challenged, and for a SYN-proxied flow, whose client has already returned a SYN cookie.
+ * Whether the new flow's client has yet to prove that its address is real (see flow/syn_challenge.h). Returns false for
+ * UDP, because the proof needs TCP. Also returns false for a SYN-proxied flow, because its client has already returned
+ * a SYN cookie.
  */
 static __always_inline bool lacks_proof(struct scratch *scratch)
 {
@@ -245,8 +261,9 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Returns a value that identifies the flow's target and the current jiffy. A port search stores this value when it
- * detects a flood. For the rest of that jiffy, unverified SYNs for the target are challenged without a search.
+ * Combines the flow's target and the current jiffy into one value. A port search stores this value when it detects a
+ * SYN flood. For the rest of that jiffy, SYNs to that target from unverified addresses skip the search and get
+ * NEEDS_PROOF at once.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {
@@ -331,8 +348,8 @@ static __always_inline int port_allocate(struct scratch *scratch, __u32 sequence
 }
 
 /*
- * Adds the entry's source port to the port index, for a flow that comes from a peer or from an upgrade. Returns false
- * if another flow keeps that port, or if no slot could be reserved.
+ * Reserves the source port of a flow that was copied from a peer or during an upgrade. Returns false if another flow
+ * holds the port and cannot be evicted. Also returns false if no slot of the port index could be reserved.
  */
 static __always_inline bool port_adopt(struct flow_entry *entry, const struct settings *settings)
 {

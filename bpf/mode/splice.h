@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Spliced flows (MODE_SPLICED). The client of such a flow completed its handshake with this host before the target was
- * known; see sni/bind.h. So the two ends disagree about the target's sequence numbers and about the window scales. The
- * flow record stores the differences:
+ * Translates spliced flows (MODE_SPLICED). In a spliced flow, Weir acts as a SYN proxy: it answers the client's
+ * handshake itself, and connects to a target later; see sni/bind.h. So the two ends disagree about the target's
+ * sequence numbers and about the window scales. The flow record stores the differences:
  *
  * - sequence_offset is the target's sequence number as the client sees it, minus the target's real sequence number.
  * - The low four bits of "scales" are the target's window scale plus 1. The client was offered SPLICE_SCALE instead.
@@ -46,7 +46,8 @@ static __always_inline __u8 splice_scales(__u32 client, __u32 target)
 }
 
 /*
- * Whether the SYN proxy is still setting up this flow, because the target has not yet acknowledged the buffered bytes.
+ * Whether the SYN proxy is still connecting this flow to its target. That lasts until the target acknowledges the
+ * client's first bytes, which the SYN proxy has buffered.
  */
 static __always_inline bool is_binding(const struct flow *flow)
 {
@@ -54,8 +55,8 @@ static __always_inline bool is_binding(const struct flow *flow)
 }
 
 /*
- * Whether the pipeline must ignore a packet because it belongs to a proxied handshake. Only the SYN proxy (weir_hello)
- * may handle such a handshake.
+ * Whether the normal packet path must ignore a packet, because it is part of a spliced flow's handshake. Only the SYN
+ * proxy (the program weir_hello) may handle that handshake.
  */
 static __always_inline bool splice_ignores(const struct packet *packet, const struct flow *flow,
 					   enum direction direction)
@@ -75,8 +76,8 @@ static __always_inline __u32 sequence_add(__be32 *number, __u32 offset)
 }
 
 /*
- * Translates a TCP header, except for its options. Windows are rounded down, so that neither end overruns the other's
- * buffer.
+ * Translates the sequence or acknowledgment number and the window of a TCP header, but not its options. A window that
+ * is converted to another scale is rounded down, so that the sender cannot overrun the receiver's buffer.
  */
 static __always_inline __u32 splice_header(struct tcphdr *tcp, const struct rewrite *rewrite, bool forward)
 {
@@ -140,8 +141,8 @@ __noinline int splice_packet(hook_context *context, struct packet *packet, struc
 }
 
 /*
- * Restores the target's sequence number in an ICMP error, because the target would ignore the error otherwise (RFC 5927
- * section 4.1). Returns the checksum delta.
+ * Translates the sequence number in the TCP header that an ICMP error quotes, back to the number that the target sent.
+ * The target ignores an error that quotes an unexpected number (RFC 5927 section 4.1). Returns the checksum delta.
  */
 static __always_inline __u32 splice_quote(hook_context *context, const struct quote *quote,
 					  const struct rewrite *rewrite)

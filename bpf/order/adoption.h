@@ -9,8 +9,9 @@
 #include "order/entry.h"
 
 /*
- * During an upgrade, merges a flow of the old table into its existing copy in the new table. If the flow has ended in
- * the old table, its end is not reported a second time.
+ * Updates a flow that an upgrade has already copied to the new table. The copy takes over the idle time, flags and
+ * state that the flow has reached in the old table. If the flow has ended there, the copy ends too, but without an
+ * event, so that the end is not reported twice.
  */
 static __always_inline void merge_earlier(const struct flow_order *order, __u32 id, struct flow *flow,
 					  const struct flow_entry *entry)
@@ -28,8 +29,8 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 }
 
 /*
- * Whether a flow of the pre-upgrade table was already copied to this table and has since ended here. A record counts as
- * the copy if its age is within 1/16 s of the flow's age.
+ * Whether the copy of a flow has already ended in the new table. An ended record with the same addresses and ports may
+ * belong to another connection. So it counts as the copy only if the two ages differ by at most 1/16 s.
  */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
 					   const struct settings *settings)
@@ -43,8 +44,9 @@ static __always_inline bool has_ended_here(const struct flow_order *order, struc
 }
 
 /*
- * Whether this table already has the command's flow, or a newer connection from the same client port. If the table has
- * an older connection from that port, the older connection is ended.
+ * Whether an upgrade can skip copying this flow. That is the case if the new table already has the flow, or has a newer
+ * connection from the same client port. If the new table has an older connection from that port, this function ends it
+ * and returns false.
  */
 __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 {
@@ -64,8 +66,8 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 		return true;
 	if (!has_same_translation(flow, &entry->flow)) {
 		/*
-		 * Keep the newer connection. If both began in the same jiffy, a connection that has ended counts as
-		 * older.
+		 * Two different connections use the same client port, so keep the newer one. If both began in the same
+		 * jiffy, the flow from the old table wins only if it is still established.
 		 */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;
@@ -110,8 +112,8 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * For UDP, this union holds target_checked. The value is not copied, because some older versions did not set
-	 * it.
+	 * For UDP, acknowledgment shares its memory with target_checked, the time when the target was last checked.
+	 * Some older versions did not set that time, so it is not copied from the old table.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

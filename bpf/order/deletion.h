@@ -5,7 +5,10 @@
 
 #include "order/ownership.h"
 
-/* Ends a flow at an operator's request. Both endpoints are reset as soon as either sends a segment; see deleted.h. */
+/*
+ * Ends a flow at an operator's request. The next TCP segment from the client or the target makes Weir send an RST to
+ * both (see deleted.h).
+ */
 static __always_inline enum order_result order_end(const struct flow_entry *entry, int id)
 {
 	struct flow *flow = id < 0 ? NULL : flow_at(id);
@@ -37,8 +40,9 @@ static __always_inline bool delete_shadow(struct flow_entry *shadow, const struc
 }
 
 /*
- * Ends a TCP connection that was deleted on a peer. This node must remember the deletion too. If it has the VIP, it
- * receives the endpoints' answers to the peer's keepalive probes, and must turn them into RSTs.
+ * Ends a TCP connection that was deleted on a peer, and marks it as deleted here too. The peer sends keepalive probes
+ * to both endpoints, to provoke segments that can be answered with RSTs. If this node holds the VIP, those segments
+ * arrive here, so this node must send the RSTs.
  */
 __noinline enum order_result order_delete(struct flow_order *order, struct scratch *scratch)
 {

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Converts a command to a flow entry, and compares that entry with the records in the table. */
+/*
+ * Converts a command from user space (struct flow_order) to a flow entry, and compares that entry with the records in
+ * the flow table.
+ */
 #ifndef WEIR_ORDER_ENTRY_H
 #define WEIR_ORDER_ENTRY_H
 
 #include "flow/record.h"
 
 /*
- * Fills in the entry from the command. The entry gets the state FLOW_SHADOWED, as if a peer had just reported the flow.
+ * Fills in a flow entry from a command of user space. The entry gets the state FLOW_SHADOWED, which marks a replica of
+ * a peer's flow.
  */
 static __always_inline void entry_from_order(struct flow_entry *entry, const struct flow_order *order,
 					     const struct settings *settings)
@@ -56,13 +60,13 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 		same_address(addresses_in(bucket, id)->target, entry->addresses.target));
 }
 
-/* A replica appears younger than its connection, by the time that the report took. An overloaded node is this late. */
+/* How late an overloaded peer's report may arrive. The delay makes a replica appear younger than its connection. */
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*
- * Whether a peer's report of FINs and RSTs applies to this node's flow, which has the same addresses and ports. The
- * report does not apply if the peer's connection began earlier than this node's flow. Half a second is allowed for the
- * delay of reports.
+ * Whether the FINs and RSTs that a peer reports apply to this node's flow with the same addresses and ports. The report
+ * could be about an earlier connection from the same port. It is ignored if the peer's connection is more than half a
+ * second older than this node's flow. The half second allows for the report's delay.
  *
  * A DSR flow that was taken over gets a wider margin. Its endpoint probes reach only the client, so they may never
  * detect the close. A wrong match is harmless there, because a closed DSR flow still forwards packets.

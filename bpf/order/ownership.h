@@ -37,9 +37,10 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 /*
  * Decides whether this node or a peer owns a flow that both have. Returns ORDER_KEPT if the local flow wins.
  *
- * For the same connection, the local flow wins if its last packet is more recent than the peer's. It also wins if that
- * packet is less than two seconds old, because flow.seen is too coarse for a comparison then. For different connections
- * with the same key, the newer connection wins. A local flow that is closing is ignored and left to expire.
+ * - If both flows are the same connection, the node that saw the latest packet wins. But the local flow always wins if
+ *   it saw a packet in the last two seconds, because flow.seen is too coarse to compare such recent times.
+ * - If they are different connections with the same addresses and ports, the newer connection wins.
+ * - A local flow that is closing is ignored and left to expire.
  *
  * If give_up is set, a local flow that loses is ended. No event is written, because the connection continues on the
  * peer.
@@ -70,9 +71,9 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether the command is outdated, because another peer owns a newer connection from the same client port. The
- * reporting peer has then missed the end of the old connection. That can happen after a network partition, or after the
- * peer has taken over the flows of a dead node.
+ * Whether a peer reports a connection that has already ended. This is the case if another peer owns a newer connection
+ * from the same client address and port. The reporting peer can miss a connection's end during a network partition, or
+ * when it takes over the flows of a dead node.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {
@@ -92,7 +93,7 @@ static __always_inline enum order_result order_put(struct flow_order *order, str
 	known = &scratch->shadow;
 	if (record_peek(known, DIRECTION_FORWARD, SHADOWED)) {
 		entry->id = known->id;
-		/* Update the existing replica. The write fails if a packet has just made the flow this node's own. */
+		/* Update the existing replica. This fails if a packet has just made this node take the flow over. */
 		if (is_same_connection(known->id, entry)) {
 			entry->flow.flags |= known->flow.flags & FLOW_REOPENING;
 			if (record_write(entry, SHADOWED))
@@ -169,9 +170,11 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Takes over a newly replicated flow if this node has already adopted the same connection mid-stream. Normally a packet
- * triggers the takeover, but here the packets arrived before the replica. Those packets may have included the FINs. So
- * without a takeover, the peer could count the connection as open until it times out.
+ * Takes over a peer's flow as soon as its replica arrives, if this node already forwards that connection. This happens
+ * when the connection's packets arrive before the replica, and this node picks the connection up mid-stream.
+ *
+ * Normally the next packet triggers the takeover. Here no further packet may come, because the FINs may have passed
+ * already. The peer would then count the connection as open until it times out.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

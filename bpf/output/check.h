@@ -22,9 +22,9 @@ static __always_inline struct check *check_find(__be16 own_port, __be16 port)
 }
 
 /*
- * Whether a packet belongs to this health check. The check's map entry outlives its socket, so that the connection's
- * last packets are still translated. The entry is marked as ended when another connection sends a SYN from the same
- * port.
+ * Returns whether a packet belongs to this health check. The check's map entry is kept after its socket closes, so that
+ * the connection's last packets are still translated. Another connection may then reuse the source port. Its SYN has a
+ * different sequence number, and marks the check as ended.
  */
 static __always_inline bool check_owns(hook_context *context, const struct packet *packet, struct check *check)
 {
@@ -56,7 +56,8 @@ __noinline bool change_family(hook_context *context, struct packet *packet, stru
 	    bpf_skb_change_proto(context, bpf_htons(was_v6 ? ETH_P_IP : ETH_P_IPV6), 0))
 		return false;
 	/*
-	 * The kernel has removed only the first 20 bytes of the IPv6 header, so subtract the other 20 from skb->csum.
+	 * The IPv6 header is 20 bytes longer than the IPv4 header. bpf_skb_change_proto() has removed its first 20
+	 * bytes. The other 20 will be overwritten with the IPv4 header, so subtract them from skb->csum.
 	 */
 	if (was_v6)
 		hook_update_checksum(context, (__u16)~checksum_fold((__u64)key->source[3] + key->destination[0] +

@@ -17,8 +17,8 @@
 
 #define QUEUE_MAX_FRAGMENTS 512 /* fragments beyond this limit are passed to the kernel */
 /*
- * The queue's limit for TCP segments. The limit leaves space for fragments, and ensures that one trip through the queue
- * takes less than 13 ms.
+ * A TCP segment is queued only if fewer than this many packets are waiting. This leaves room for fragments. It also
+ * keeps one trip through the rate-limited veth pair below 13 ms.
  */
 #define QUEUE_MAX_SEGMENTS 256
 #define FRAGMENT_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */
@@ -48,12 +48,15 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	if (!settings || !queue || !queue->interface)
 		return false;
 	/*
-	 * Reset the count if no packet has circulated for a second. The packets that are still counted were lost, for example
-	 * because the veth pair was set down.
+	 * queue->fragments counts the waiting packets. If no packet has passed through the veth pair for a second, they
+	 * were all lost, so reset the count. This happens, for example, when the veth pair is set down.
 	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;
-	/* Set the time before the count becomes nonzero, or another CPU could see a stale time and reset the count. */
+	/*
+	 * Update queue->seen before incrementing the count. Otherwise another CPU could see a nonzero count with an old
+	 * timestamp, and reset the count.
+	 */
 	if (!queue->fragments)
 		queue->seen = now;
 	/* Compare as signed, because the count goes negative if a packet returns after the count was reset. */

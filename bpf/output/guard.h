@@ -5,8 +5,8 @@
  * on a loopback address. The checks run only at TC, which sees all packets that XDP passes.
  *
  * Targets may still open their own connections through this host. For TCP, only SYNs from clients are dropped. That
- * needs no state, so the targets' connections survive a failover. For other protocols, a target's packet opens a
- * pinhole for the answers.
+ * rule needs no state, so the targets' connections survive a failover. For other protocols, a target's outgoing packet
+ * opens a pinhole: a temporary rule that lets the replies in.
  */
 #ifndef WEIR_OUTPUT_GUARD_H
 #define WEIR_OUTPUT_GUARD_H
@@ -37,9 +37,9 @@ static __always_inline bool is_loopback_martian(const struct packet *packet)
 #define VLAN_NUMBER 0x0fff
 
 /*
- * Whether a packet has too many VLAN tags for parse(), and all parsed tags are priority tags (VLAN 0, IEEE 802.1p). The
- * kernel strips any number of priority tags, so an attacker could use them to hide a loopback address from this
- * program. No host sends such a packet by accident.
+ * Whether a packet has more VLAN tags than parse() reads, and those that it did read are all priority tags (VLAN 0,
+ * IEEE 802.1p). The kernel strips any number of priority tags and accepts the packet. An attacker could thus use them
+ * to get a loopback address past this program. No host sends such a packet by accident.
  */
 __noinline bool has_excess_priority_tags(hook_context *context, struct packet *packet, enum reason reason)
 {
@@ -58,8 +58,9 @@ __noinline bool has_excess_priority_tags(hook_context *context, struct packet *p
 }
 
 /*
- * Whether a packet has a target's source address and passes the reverse path check, which keeps clients from forging
- * that address. This function is not inlined, because it needs a lot of stack and has two callers.
+ * Whether a packet comes from a target's host. Its source must be a target's address. It must also pass the reverse
+ * path check, so that a client cannot spoof that address. This function is not inlined, because it needs a lot of stack
+ * and has two callers.
  */
 __noinline bool is_from_target_host(hook_context *context, struct packet *packet)
 {
@@ -74,7 +75,7 @@ __noinline bool is_from_target_host(hook_context *context, struct packet *packet
 	return expected == arrival || (packet->egress && expected == HOP_UNRESOLVED);
 }
 
-/* Opens a pinhole for the answers to a target's packet. */
+/* Opens a pinhole (a temporary firewall rule) that admits the replies to a target's outgoing packet. */
 static __always_inline void guard_note_outbound(hook_context *context, struct packet *packet,
 						const struct settings *settings)
 {
@@ -140,7 +141,7 @@ __noinline bool guard_refuses(hook_context *context, struct packet *packet)
 			guard_note_outbound(context, packet, settings);
 		return false;
 	}
-	/* Packets that are addressed to this host are left to the host's own firewall. */
+	/* Only packets to a target are refused. If that target is this host, the host's firewall decides. */
 	if (!is_target_host(packet->family, packet->key.destination) ||
 	    is_own_address(packet->family, packet->key.destination) || is_from_target_host(context, packet))
 		return false;

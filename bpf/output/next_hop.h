@@ -98,7 +98,8 @@ static __always_inline __u8 family_after(const struct packet *packet, const stru
 /* Fills in the parameters of a route lookup, except for the addresses. */
 static __always_inline void fib_begin(struct bpf_fib_lookup *fib, const struct packet *packet, __u8 family)
 {
-	fib->tot_len = 1; /* with this length the lookup returns the path MTU, but never fails because of it */
+	/* A non-zero length makes the lookup return the path MTU. A length of 1 never exceeds that MTU. */
+	fib->tot_len = 1;
 	fib->ifindex = bond_of(packet->interface);
 	fib->family = family == FAMILY_V4 ? ADDRESS_FAMILY_INET : ADDRESS_FAMILY_INET6;
 }
@@ -114,9 +115,10 @@ static __always_inline void fib_parameters(struct bpf_fib_lookup *fib, const str
 }
 
 /*
- * Looks up a route. bpf_fib_lookup() fails if the incoming interface has IP forwarding disabled. Full NAT does not need
- * forwarding, and enabling it would expose the targets. So user space creates a dummy interface that has forwarding
- * enabled but never receives a packet, and a failed lookup is repeated with that interface.
+ * Looks up a route. bpf_fib_lookup() fails if the incoming interface has IP forwarding disabled. A host that uses full
+ * NAT may keep forwarding disabled, so that clients cannot route packets directly to the targets. For this case, user
+ * space creates a dummy interface that has forwarding enabled but never receives a packet. A lookup that failed for
+ * this reason is repeated with the dummy as the incoming interface.
  */
 static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_lookup *fib)
 {
@@ -130,9 +132,9 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 }
 
 /*
- * Whether a packet's source will be an address of this host after the rewrite. The routing table is checked as well as
- * the map own_addresses, because the map is not updated while the daemon is stopped. An address without a route also
- * counts as local, because the route lookup cannot tell the two cases apart.
+ * Whether a packet's source will be an address of this host after the rewrite. The map own_addresses is checked first.
+ * That map is not updated while the daemon is stopped, so the routing table is checked too. The route lookup gives the
+ * same result for a local address and for an address without a route, so both count as local.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -161,7 +163,10 @@ static __always_inline void hop_resolve(hook_context *context, const struct pack
 		hop_to_link_local(context, rewrite->target, &rewrite->hop);
 		return;
 	}
-	/* On the loopback interface, the route lookup cannot tell a local destination from a missing route. */
+	/*
+	 * Detect a local destination before the route lookup. For a packet from the loopback interface, the lookup
+	 * gives the same result for a local destination and for a missing route.
+	 */
 	if (address_is_loopback(family, fib.ipv6_dst) ||
 	    (packet->interface == LOOPBACK_INTERFACE && is_own_address(family, fib.ipv6_dst))) {
 		hop_to_stack(&rewrite->hop, REASON_LOCAL_TARGET);
@@ -217,8 +222,8 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 	struct target_counters *counters = counters_of(scratch->rewrite.target);
 
 	/*
-	 * A failed lookup (HOP_STACK) is reused only for packets from the same incoming interface, because that
-	 * interface may have caused the failure.
+	 * The cache may hold a failed route lookup (HOP_STACK). The incoming interface may have caused the failure, so
+	 * that result is reused only for packets that arrive on the same interface.
 	 */
 	if (counters && target_hop_is_fresh(counters, settings, jiffies()) &&
 	    (counters->hop.interface != HOP_STACK || counters->hop_arrival == scratch->packet.interface)) {
@@ -238,9 +243,11 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
  * A next hop as an array of words, for hashing.
  *
  * Each client has its own route, but nearly all routes lead to a few routers. So a flow record holds only a keyed
- * 64-bit hash of its next hop, and the hops are cached by that hash. A reader needs no lock, because it checks its copy
- * of the hop against the hash. A hop that was replaced or half-written is therefore a cache miss. The record stores the
- * hash XORed with the client's address and port, so a record that was reused for another client also gives a miss.
+ * 64-bit hash of its next hop, and the hops are cached by that hash.
+ *
+ * A reader needs no lock: it copies the cached hop, and checks the copy against the hash. If the hop was replaced or is
+ * half-written, the check fails, which counts as a cache miss. The flow record stores the hash XORed with the client's
+ * address and port. So the check also fails if the record has been reused for another client.
  */
 union hop_words {
 	struct hop hop;
@@ -262,8 +269,8 @@ static __always_inline union hop_words *client_hop_slot(__u64 hash)
 #define HOP_CHECKED_SHIFT 5 /* flow.hop_checked is in units of 32 jiffies */
 
 /*
- * Copies the cached next hop towards a flow's client into *copy. Returns false on a cache miss. "word" is the first 8
- * bytes of the flow's record, which identify the client.
+ * Copies the cached next hop towards a flow's client into *copy. Returns false on a cache miss. The parameter "word"
+ * holds the first 8 bytes of the flow's record, which include the client's address and port.
  */
 static __always_inline bool client_hop_read(union hop_words *copy, const struct flow *flow, __u64 word,
 					    const struct settings *settings, __u32 now)

@@ -25,8 +25,9 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 }
 
 /*
- * Returns the reason that decides how a packet is sent to a link-local target. A packet that would need the kernel's
- * stack is dropped, because the stack would look for the target on the incoming interface.
+ * Returns how to send a packet to a link-local target, as a reason code. A packet that only the kernel's stack could
+ * handle, such as an oversized one, is dropped. The stack would look for a link-local address on the packet's incoming
+ * interface, not on the target's interface.
  */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
@@ -56,8 +57,8 @@ static __always_inline enum reason hop_obstacle(const struct packet *packet, con
 
 /*
  * Returns the reason why a full-NAT or DSR packet cannot be redirected, or REASON_NONE. These modes cannot fall back to
- * the kernel's stack, which does not forward a packet whose source is a local address or whose destination is still the
- * VIP.
+ * the kernel's stack, because the stack would not forward their packets. In full NAT, the source is a local address. In
+ * DSR, the destination is still the VIP.
  */
 static __always_inline enum reason obstacle_without_stack(const struct packet *packet, const struct rewrite *rewrite)
 {
@@ -79,11 +80,12 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Whether a reply that needs the kernel's stack is passed to the stack untranslated. That is done in three cases:
+ * Whether a reply that cannot be redirected is passed to the kernel's stack untranslated. There are three cases:
  *
- * - The stack will not forward the reply, so its ICMP error must go to the target and not to the VIP.
- * - weir_egress will translate the reply on the outgoing interface, and no tunnel header will hide the reply from it.
- * - The VIP is an address of this host, so the kernel would drop a translated reply as a martian.
+ * - The stack will reject the reply with an ICMP error to its source. That source must be the target, not the VIP.
+ * - weir_egress will translate the reply on the outgoing interface. This requires that no tunnel header hides it.
+ * - The VIP is an address of this host. After translation, the reply would have a local source address, and the kernel
+ *   would drop it as a martian.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)

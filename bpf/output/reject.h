@@ -19,8 +19,8 @@
 #define IPV6_MINIMUM_MTU 1280 /* RFC 8200 section 5 */
 #define ICMPV6_ERROR_MAX_BYTES IPV6_MINIMUM_MTU /* RFC 4443 section 2.4 (c) */
 /*
- * Each CPU sends at most this many ICMP errors per second, and may send them in one burst. RSTs need no limit, because
- * an RST is no larger than the packet that it answers.
+ * Each CPU sends at most this many ICMP errors per second, and may send them in one burst. RSTs need no limit: an RST
+ * is no larger than the packet that it answers, so it cannot amplify traffic.
  */
 #define ANSWER_RATE 1000
 #define ICMP_PORT_UNREACHABLE 3
@@ -52,9 +52,9 @@ static __always_inline bool may_answer(hook_context *context, const struct packe
 }
 
 /*
- * Returns the length unchanged, but with bounds that verifiers before Linux 6.3 can track. Those verifiers forget the
- * result of a comparison when a register is copied, but they do track a mask and an addition. The length must be at
- * least the size of an IPv4 header.
+ * Returns the length unchanged, but in a form whose bounds the verifier knows. Before Linux 6.3, the verifier forgets
+ * the bounds from a comparison when a register is copied. It does track bounds through a mask and an addition, so this
+ * function uses those. The length must be at least the size of an IPv4 header.
  */
 static __always_inline __u32 answer_bound(__u32 length)
 {
@@ -218,8 +218,9 @@ struct answer_tag {
 };
 
 /*
- * Pops the outermost VLAN tag if the frame still contains one, because the helpers that resize a packet need the IP
- * header right after the Ethernet header. Each pop moves the next tag from the frame to the socket buffer's metadata.
+ * Pops the outermost VLAN tag if the frame's data still contains a tag. The BPF helpers that resize a packet need the
+ * IP header right after the Ethernet header. The kernel keeps the outermost tag in the socket buffer's metadata, so
+ * each pop moves the next tag from the frame's data to the metadata.
  */
 static __always_inline bool answer_untag(hook_context *context, struct answer_tag *popped)
 {
@@ -234,9 +235,9 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 }
 
 /*
- * Resizes the packet to this length after the Ethernet header, and cancels any pending checksum offload. The kernel
- * cancels the offload only if the start of the checksummed data is removed. So the packet is first extended at the end,
- * and then trimmed at the front.
+ * Resizes the packet so that "length" bytes follow the Ethernet header. Also cancels any pending checksum offload,
+ * which the kernel does only if the start of the checksummed data is removed. So the packet is first made too long, and
+ * then the excess is cut from the front.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
@@ -275,8 +276,8 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * Resets the endpoint to which a deleted flow's segment was addressed. This function turns the segment into an RST and
- * injects a copy at ingress, where track_deleted() forwards it.
+ * Handles a TCP segment of a deleted flow, by resetting the endpoint that the segment was sent to. This function turns
+ * the segment into an RST and injects a copy at ingress. There track_deleted() forwards the RST.
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {
@@ -295,9 +296,11 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 }
 
 /*
- * Returns the MTU to report in a "packet too big" error. For an IPv6 client on this host, the result is the minimum
- * MTU. Such a client sends packets of 64 kB. For a local address, Linux accepts a reported MTU only if it is below the
- * MTU of the interface that has the address.
+ * Returns the MTU to report in a "packet too big" error.
+ *
+ * An IPv6 client on this host is a special case. It sends packets of up to 64 kB to a local address. Linux ignores an
+ * MTU that is reported for a local IPv6 address, unless it is below the MTU of that address's interface. So such a
+ * client is told the minimum IPv6 MTU.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * When a target refuses a SYN, replaces the refusal with the client's saved SYN and injects that SYN at its original
- * interface. See flow/retry.h.
+ * Retries a SYN that a target has refused. The target's RST or ICMP error is replaced with a saved copy of the client's
+ * SYN. That SYN is then injected at the interface on which it first arrived. See flow/retry.h.
  */
 #ifndef WEIR_OUTPUT_RETRY_H
 #define WEIR_OUTPUT_RETRY_H

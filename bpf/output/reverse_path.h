@@ -7,9 +7,9 @@
  * interface of the route to the target. Otherwise it is only translated and forwarded. This is checked for handshakes,
  * FIN and RST, but not for data.
  *
- * A packet with a VLAN tag does not belong to the port on which it arrived, but to a VLAN device or a bridge on top
- * of that port. So a tagged packet is accepted if the route to the target leads to such a device. If the route leads to
- * a port, the tag is ignored.
+ * A packet with a VLAN tag arrives on a physical port, but belongs to a VLAN device or a bridge on top of that port.
+ * So a tagged packet passes the check if the route to the target uses any VLAN device, bridge or bond. If the route
+ * uses a physical port, the packet must arrive on that port, with or without a tag.
  *
  * If targets and clients share an interface, this check cannot distinguish them. Then the network's edge must drop
  * packets from outside with a target's address.
@@ -42,8 +42,8 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 }
 
 /*
- * Whether the packet may really have arrived on the interface "expected". That is possible if the packet has a VLAN tag
- * and "expected" is a VLAN device, a bridge or a bond.
+ * Whether a packet's VLAN tag may mean that the packet belongs to the interface "expected", although it arrived on a
+ * physical port. This requires "expected" to be a VLAN device, a bridge or a bond.
  */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {

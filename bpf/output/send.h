@@ -7,11 +7,11 @@
 #include "output/obstacle.h"
 
 /*
- * These two values in skb->cb mark a packet as already translated, which saves weir_egress a lookup. skb->cb is
- * preserved from one TC hook to the next, but the stack and queueing disciplines overwrite it.
+ * Writing these two values to skb->cb marks a packet as already translated, so the egress program can skip its flow
+ * lookup. The mark survives a redirect from one TC hook to the next. The stack and queueing disciplines overwrite it.
  */
 #define SENT_MARK_0 0x77656972
-#define SENT_MARK_1 0xffffffff /* never occurs by chance: the stack stores small IP option lengths in this word */
+#define SENT_MARK_1 0xffffffff /* the stack never writes this value: it keeps small IP option lengths in cb[1] */
 
 static __always_inline void mark_sent(hook_context *context)
 {
@@ -80,8 +80,8 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
  * other interface. There are two cases:
  *
  * - The destination is ::1. IPv6 has no route_localnet (RFC 4291 section 2.5.3).
- * - The source is a local address: the VIP if this host is the client, or a full-NAT source address if a peer's flow
- *   leads to a server on this host.
+ * - The source is one of this host's addresses. A reply to a client on this host has the VIP as its source. A packet of
+ *   a peer's flow to a server on this host can have a local full-NAT address as its source.
  */
 static __always_inline bool needs_loopback(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -107,7 +107,8 @@ static __always_inline int deliver_locally(hook_context *context, struct packet 
 
 /*
  * Whether other fragments of this datagram may be too large for the next hop. If so, all fragments must go through the
- * stack, because with conntrack the kernel waits to reassemble the whole datagram before fragmenting it again.
+ * stack, even the small ones. With conntrack, the kernel reassembles a datagram before fragmenting it again, so it
+ * would wait in vain for a fragment that had bypassed the stack.
  */
 static __always_inline bool may_be_refragmented(hook_context *context, const struct packet *packet, __u32 mtu)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Verifies a TCP checksum at TC, before the payload is copied to another segment. These functions use the per-CPU
- * struct answer as a temporary buffer.
+ * Verifies a segment's TCP checksum at the TC hook, before its payload is copied into another segment. These functions
+ * borrow the per-CPU buffer for RSTs and ICMP errors (struct answer) as temporary storage.
  */
 #ifndef WEIR_OUTPUT_VALID_CHECKSUM_H
 #define WEIR_OUTPUT_VALID_CHECKSUM_H

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Incremental checksum updates (RFC 1624). A delta is the one's complement sum of new - old, which works in either byte order. */
+/*
+ * Incremental checksum updates (RFC 1624). A delta is the new value minus the old value, in one's complement
+ * arithmetic. This arithmetic works in either byte order.
+ */
 #ifndef WEIR_PACKET_CHECKSUM_H
 #define WEIR_PACKET_CHECKSUM_H
 

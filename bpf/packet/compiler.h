@@ -25,8 +25,10 @@ static __always_inline bool is_x86(void)
 /*
  * Returns "pointer", and ensures that loads through the result happen after the load that produced "value". x86 always
  * keeps loads in order. arm64 does so only if the later load's address depends on the earlier load's result, so this
- * function creates such a dependency. Call it before comparing "value" with anything. After a comparison, the compiler
- * may substitute the other operand for "value" and so remove the dependency.
+ * function creates such a dependency.
+ *
+ * Call this function before comparing "value" with anything. After a test such as "value == 5", the compiler may
+ * replace "value" with 5, which removes the dependency.
  */
 static __always_inline void *load_after(__u64 value, const void *pointer)
 {
@@ -73,8 +75,9 @@ static __always_inline __u32 branchless_min(__u32 one, __u32 other)
 }
 
 /*
- * The minimum of a number and a constant. It is written in assembly because the compiler might compare a copy of the
- * register, and some verifiers would then not see the bound.
+ * The minimum of a number and a constant. It is written in assembly so that the comparison and the result use the same
+ * register. The compiler might compare a copy instead, and some verifiers would then not know that the result is
+ * bounded.
  */
 #define at_most(number, most)                                                             \
 	({                                                                                \

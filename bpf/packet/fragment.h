@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Only the first fragment of a datagram contains the ports, so this code stores them for the later fragments. It does
- * so for all datagrams, even those that are not ours. Therefore a fragment without stored ports has either overtaken
- * the first fragment, or taken a different path from it.
+ * Only the first fragment of a datagram contains the ports, so this code stores them for the later fragments. It stores
+ * the ports of every datagram, even if the datagram is not load balanced. So if a fragment finds no stored ports, this
+ * host has not seen the first fragment: that fragment is late, or took another path.
  */
 #ifndef WEIR_PACKET_FRAGMENT_H
 #define WEIR_PACKET_FRAGMENT_H
@@ -27,8 +27,8 @@ static __always_inline struct fragment_key fragment_key_of(const struct packet *
 }
 
 /*
- * Stores the ports of a first fragment. The functions here are not inlined, to keep the large key off their callers'
- * stacks.
+ * Stores the ports of a first fragment. This function and the other __noinline functions here need a large struct
+ * fragment_key. Inlining them would add that struct to the caller's stack frame.
  */
 __noinline int fragment_store_ports(struct packet *packet)
 {

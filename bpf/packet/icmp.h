@@ -105,8 +105,8 @@ static __always_inline enum reason parse_quote(hook_context *context, const stru
 }
 
 /*
- * Returns the offset of the transport header that an ICMP error quotes. The offset is masked because verifiers before
- * Linux 6.2 forget the bound that packet_at() checks.
+ * Returns the offset of the transport header that an ICMP error quotes. The mask gives the BPF verifier an upper bound
+ * for the offset. Before Linux 6.2, the verifier forgets the bound that packet_at() checks.
  */
 static __always_inline __u32 quoted_transport(const struct quote *quote)
 {
@@ -153,9 +153,11 @@ static __always_inline bool icmp_fix_checksum(hook_context *context, const struc
 }
 
 /*
- * Rewrites the quoted packet, and returns the delta for the ICMP checksum, or -1 on failure. The quoted packet
- * travelled in the opposite direction, so the rewrite's source and destination are swapped. mode_delta is the checksum
- * delta of the changes that the flow's mode has made to the quoted transport header.
+ * Rewrites the packet that an ICMP error quotes. Returns the delta for the ICMP checksum, or -1 on failure.
+ *
+ * The quoted packet travelled in the opposite direction to the error, so "rewrite" is applied with source and
+ * destination swapped. The flow's forwarding mode may already have changed the quoted transport header; mode_delta is
+ * the checksum delta of those changes.
  */
 static __always_inline int quote_rewrite(hook_context *context, const struct packet *packet, const struct quote *quote,
 					 const struct rewrite *rewrite, __u32 mode_delta)

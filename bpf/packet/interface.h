@@ -17,8 +17,8 @@ static __always_inline bool interface_has(__u32 interface, enum link_flag flag)
 }
 
 /*
- * Whether an interface may be a bond member or may strip VLAN tags. This bitmap test saves a map lookup for all other
- * interfaces.
+ * Whether an interface may be a bond member or may strip VLAN tags. The test uses a small bitmap and can give false
+ * positives. If the result is false, the caller can skip a map lookup.
  */
 static __always_inline bool is_special_in(const struct settings *settings, __u32 interface)
 {
@@ -43,7 +43,7 @@ static __always_inline __u32 bond_of(__u32 interface)
 	return link && link->master ? link->master : interface;
 }
 
-/* Whether an interface has lost its listeners, so that it serves only existing connections. */
+/* Whether an interface no longer has any listener, so that it serves only existing connections. */
 __noinline bool is_retiring(__u32 interface)
 {
 	struct retiring_link key = { .interface = bond_of(interface) };

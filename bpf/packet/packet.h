@@ -124,7 +124,7 @@ static __always_inline struct tcphdr *tcp_header(const hook_context *context, co
 {
 	__u32 offset = packet->transport;
 
-	barrier_var(offset); /* keeps the compiler from reusing a stack copy, whose bounds old verifiers forget */
+	barrier_var(offset); /* older verifiers lose the range check if the compiler uses a copy on the stack */
 	return packet_at(context, offset, sizeof(struct tcphdr));
 }
 

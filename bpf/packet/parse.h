@@ -286,9 +286,9 @@ static __always_inline bool parse_plain_transport(struct packet *packet, const s
 }
 
 /*
- * Parses the common case 13 ns faster than parse_any(): unfragmented TCP or UDP, without IP options or extension
- * headers. Returns false for all other packets, and also for packets with a loopback address, which output/guard.h must
- * check. "family" must be a compile-time constant.
+ * The fast parser for the common case: unfragmented TCP or UDP, without IP options or extension headers. It is 13 ns
+ * faster than parse_any(). Returns false for all other packets. Also returns false for a packet with a loopback
+ * address, because output/guard.h must check that packet. "family" must be a compile-time constant.
  */
 static __always_inline bool parse_plain_family(hook_context *context, struct packet *packet, enum family family)
 {

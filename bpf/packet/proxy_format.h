@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Writes the header of the PROXY protocol, version 1 or 2, into the per-CPU buffer for answers. Each append function takes the offset
- * where it begins to write, and returns the offset where it has ended.
+ * Writes a PROXY protocol header, version 1 or 2, into the per-CPU buffer in which packets are built (struct answer).
+ * Each append function takes the offset at which to write, and returns the offset after the last byte written.
  */
 #ifndef WEIR_PACKET_PROXY_FORMAT_H
 #define WEIR_PACKET_PROXY_FORMAT_H
@@ -23,8 +23,8 @@ static __always_inline __u32 append_byte(struct answer *answer, __u32 at, __u8 b
 }
 
 /*
- * Appends a separator character, unless it is 0, and then a number as text in this base. The number must be below
- * 65,536.
+ * Appends a separator character and then a number as text in the given base. A separator of 0 is omitted. The number
+ * must be below 65,536.
  */
 __noinline int append_number(__u32 at, __u32 separator, __u32 number, __u32 base)
 {
@@ -63,9 +63,10 @@ static __always_inline __u32 elided_groups(const __be16 *groups)
 }
 
 /*
- * Appends one 16-bit group of an IPv6 address as text. The bit mask "elided" marks the groups that "::" replaces. The
- * first of them writes one colon. The second colon comes from the next group's separator or, if the address ends in
- * "::", from the last group.
+ * Appends one 16-bit group of an IPv6 address as text. The bit mask "elided" marks the groups that "::" replaces.
+ *
+ * A normal group writes a colon and its digits, but group 0 omits the colon. An elided group writes a colon only if it
+ * is the first elided group or the last group of the address. So 1:0:0:0:0:0:0:2 is written as "1", ":" and ":2".
  */
 static __always_inline __u32 append_group(struct answer *answer, __u32 at, __u32 index, __u32 group, __u32 elided)
 {

@@ -112,8 +112,8 @@ static __always_inline bool rewrite_macs(hook_context *context, const struct hop
 
 /*
  * Rewrites addresses, ports and checksums. If hop is not NULL, also writes the MACs and decrements the TTL, as a router
- * does. mode_delta is the checksum delta of the changes that the flow's mode has made to the transport header. Returns
- * false if the packet must be dropped, which cannot happen if it was parsed successfully.
+ * does. mode_delta is the checksum delta of the caller's own changes to the transport header, such as translated
+ * sequence numbers. Returns false if the packet must be dropped. That never happens to a successfully parsed packet.
  */
 static __always_inline bool rewrite_packet(hook_context *context, const struct packet *packet,
 					   const struct rewrite *rewrite, const struct hop *hop, __u32 mode_delta)

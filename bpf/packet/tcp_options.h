@@ -20,9 +20,11 @@ enum option_kind {
 };
 
 /*
- * Returns the offset of the next TCP option. The result is negated if the current option has this kind. Returns 0 if
- * the options end here or are malformed. This function is global, so that the verifier checks it once and not for each
- * path through the earlier options.
+ * Returns the offset of the TCP option after the one at "at". The result is negated if the option at "at" is of the
+ * given kind. Returns 0 if the options end here or are malformed.
+ *
+ * This is a global BPF function, so the verifier checks it only once. An inlined function would be checked again for
+ * each path through the earlier options.
  */
 __noinline int option_next(hook_context *context, __u32 at, __u32 end, __u32 kind)
 {

@@ -34,7 +34,10 @@ static __always_inline bool tunnel_inherit(hook_context *context, const struct p
 	outer->may_fragment = v4 && !(inner->frag_off & IPV4_DONT_FRAGMENT);
 	outer->payload_length = packet->bytes;
 	outer->label = tunnel_entropy(address_word(packet->key.source), packet->key.source_port);
-	/* Mix the flow's hash into the IP ID. All clients share the outer addresses, so copied IDs could collide. */
+	/*
+	 * Mix the flow's hash into the outer IP ID. Two clients may use the same inner ID, and their packets get the
+	 * same outer addresses. With a plain copy of the ID, the target could mix up their fragments.
+	 */
 	outer->identification = outer->label + inner->id + inner->frag_off;
 	return true;
 }
@@ -57,8 +60,8 @@ static __always_inline bool gue_write(hook_context *context, struct tunnel tunne
 }
 
 /*
- * Encapsulates a packet, whose frame must have no VLAN tag. At XDP, the caller must write the MACs afterwards. Returns
- * false if the packet must be dropped.
+ * Encapsulates a packet. The frame must have no VLAN tag. In an XDP program, the caller must then write the Ethernet
+ * addresses. Returns false if the packet must be dropped.
  */
 static __always_inline bool tunnel_wrap(hook_context *context, const struct packet *packet, struct tunnel tunnel,
 					const __be32 *from, const __be32 *to)

@@ -1,20 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The step of balance() for a flow whose PROXY header is not acknowledged yet; see mode/proxy_protocol.h. It runs only
- * at TC, because one packet may have to become two.
+ * The step of balance() for a flow whose PROXY header the target has not acknowledged yet; see mode/proxy_protocol.h.
+ * It runs only at TC, because it may have to clone a packet, which XDP cannot do.
  *
- * The client's first packet after the SYN-ACK is replaced with the header, so a target that speaks first does not
- * have to wait. The header needs no retransmission timer. If it is lost, the target retransmits its SYN-ACK or the
- * client its data, so the client sends another packet, which is replaced with the header again.
+ * The client's first packet after the SYN-ACK, usually an empty ACK, is replaced with the header. So a target that
+ * sends first, such as an SMTP server, gets the header without waiting for the client's data.
  *
- * Until the target has acknowledged the header, no data is forwarded without it. A busy target may have dropped the
- * header, and if it uses SYN cookies, it resets a connection that begins with any other segment. So the client's first
- * bytes are sent with a copy of the header if they fit. Other segments wait in output/fragment_queue.h, which saves the
- * client a retransmission timeout.
+ * The header needs no retransmission timer. If the header is lost, the target retransmits its SYN-ACK, or the client
+ * retransmits its data. Either way the client sends another packet, which is again replaced with the header.
  *
- * The target trusts the header, so a client's bytes must never take its place. Therefore only RSTs and SYNs without
- * data are forwarded before the header, and a listener with the PROXY protocol adopts no connections mid-stream.
- * mode/proxy_guard.h protects the flow after the header has been delivered.
+ * Until the target has acknowledged the header, data is forwarded only together with the header. The reason is that a
+ * busy target may have dropped the header. If that target uses SYN cookies, it resets a connection that begins with any
+ * other segment. So the client's first bytes are sent behind a copy of the header, if both fit into one packet. Other
+ * segments are queued in output/fragment_queue.h, because dropping them would cost the client a retransmission timeout.
+ *
+ * The target trusts the header, so a client must never be able to send its own bytes in the header's place. Therefore
+ * only RSTs and empty SYNs are forwarded before the header. For the same reason, a listener with the PROXY protocol
+ * never starts tracking a connection mid-stream. mode/proxy_guard.h protects the flow after the header has been
+ * delivered.
  */
 #ifndef WEIR_PROXY_HANDSHAKE_H
 #define WEIR_PROXY_HANDSHAKE_H
@@ -22,12 +25,15 @@
 #include "output/reverse_path.h"
 #include "proxy/segment.h"
 
-/* Limits how often a flow's PROXY header is resent. A client retransmits after 200 ms at the earliest. */
+/*
+ * The maximum rate at which a flow's PROXY header is resent. The limit does not delay recovery from a loss, because a
+ * client waits at least 200 ms before it retransmits.
+ */
 #define HEADERS_A_SECOND 10
 
 /*
- * Forwards a packet that precedes the PROXY header, with its sequence or acknowledgment number shifted by the header's
- * length.
+ * Forwards a packet, such as a SYN or SYN-ACK, that is sent before the PROXY header. Its sequence or acknowledgment
+ * number is shifted by the header's length, to make room for the header in the TCP stream.
  */
 static __always_inline enum step pass_shifted(struct scratch *scratch)
 {
@@ -36,8 +42,8 @@ static __always_inline enum step pass_shifted(struct scratch *scratch)
 }
 
 /*
- * Whether a client's packet acknowledges exactly the SYN-ACK that was forwarded. The number is not checked for a
- * SYN-proxied (spliced) flow, because the SYN proxy has already verified the client.
+ * Whether a client's packet acknowledges the target's SYN-ACK. The acknowledgment number must match exactly, except for
+ * a spliced flow. There, the SYN proxy for SNI routing has already completed a handshake with the client.
  */
 static __always_inline bool completes_handshake(const struct tcphdr *tcp, const struct flow *flow)
 {
@@ -65,9 +71,9 @@ static __always_inline enum reason note_header_sent(struct flow_entry *entry)
 }
 
 /*
- * Handles a client's packet that acknowledges the SYN-ACK. The packet is either replaced with the PROXY header or
- * delayed. has_data is true if the packet has data or a FIN. Dropping such a packet would force the client to
- * retransmit it.
+ * Handles a client's packet that acknowledges the SYN-ACK. has_data is true if the packet has data or a FIN. If it is
+ * time to send the PROXY header, the packet is replaced with the header. Data that cannot be sent with the header is
+ * queued, so that the client does not have to retransmit it.
  */
 static __always_inline enum step send_header_or_wait(hook_context *context, struct scratch *scratch, bool has_data,
 						     const struct settings *settings)
@@ -83,13 +89,17 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 		if (reason)
 			return refuse(scratch, reason);
 		/*
-		 * The write fails if another CPU has just confirmed the flow, and the header is then no longer needed.
+		 * record_write() fails if another CPU has just seen the target acknowledge the header. The header then
+		 * need not be sent again.
 		 */
 		should_send = record_write(entry, IN_HANDSHAKE);
 	}
 	if (!should_send)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
-	/* If the data does not fit behind the header, inject a copy of the packet at ingress, where it is queued. */
+	/*
+	 * If the data does not fit into one packet with the header, clone the packet to ingress. The clone passes
+	 * through this function again and is queued.
+	 */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
 		count_reason(REASON_REWRITE_FAILED);
 	return segment_substitute(context, scratch, header_segment_build(context, scratch, bytes));
@@ -123,8 +133,9 @@ __noinline enum step track_request_before_header(hook_context *context, struct s
 }
 
 /*
- * Ends an earlier flow with the same addresses and ports, because it would forward data without a PROXY header. The
- * target has just accepted a new SYN, so it has forgotten the earlier connection.
+ * Ends an earlier flow that has the same addresses and ports as the new flow. Otherwise the earlier flow would forward
+ * the new connection's data without a PROXY header. Ending it is safe: the target has just accepted a new SYN, so the
+ * earlier connection no longer exists there.
  */
 static __always_inline void end_earlier_flows(struct scratch *scratch)
 {
@@ -155,8 +166,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		if (!is_spliced(&entry->flow))
 			return STEP_CONFIRM;
 		/*
-		 * Do not confirm a spliced flow yet. The SYN proxy does that once the target has acknowledged the
-		 * buffered bytes.
+		 * A spliced (SNI-routed) flow is not marked as established yet. The SYN proxy does that once the target
+		 * has also acknowledged the buffered ClientHello.
 		 */
 		entry->flow.answered |= ANSWERED_DELIVERED;
 		record_write(entry, IN_HANDSHAKE);
@@ -168,8 +179,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		note_refusal(entry);
 	} else if (flags == (TCP_SYN | TCP_ACK) && !is_spliced(&entry->flow)) {
 		/*
-		 * A SYN-ACK shows that the target has forgotten earlier connections. This holds even if the SYN-ACK
-		 * answers an older SYN.
+		 * A SYN-ACK shows that the target has no earlier connection with these addresses and ports. So end
+		 * earlier flows even if the SYN-ACK answers an older SYN than this flow's.
 		 */
 		end_earlier_flows(scratch);
 		if (acknowledgment + scratch->rewrite.header_shift == first_sequence(&entry->flow))
@@ -179,9 +190,10 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 }
 
 /*
- * Handles a packet while the target has not yet acknowledged the flow's PROXY header. A client's non-initial fragments
- * are dropped. An earlier flow may have forwarded the first fragment, so the target could otherwise reassemble the
- * datagram and receive data before the header.
+ * Handles a packet while the target has not yet acknowledged the flow's PROXY header.
+ *
+ * A client's non-initial IP fragments are dropped, because an earlier flow may have forwarded the first fragment. The
+ * target could then reassemble the packet and receive data before the header.
  */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
 {

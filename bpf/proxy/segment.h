@@ -10,11 +10,15 @@
 #include "output/valid_checksum.h"
 
 #define TCP_HEADER_MAX 60
-/* The largest IP packet that combines the PROXY header with client data. This size needs no path MTU discovery. */
+/*
+ * The largest IP packet that combines the PROXY header with client data. This is the minimum MTU of IPv6, so it needs
+ * no path MTU discovery.
+ */
 #define COMBINED_MAX_BYTES 1280
 
 /*
- * Gives the new IP header the same source and destination as the client's packet. answer_ip_header() has swapped them.
+ * Sets the addresses of the new IP header to those of the client's packet. This undoes the swap of source and
+ * destination by answer_ip_header(), which is meant for replies.
  */
 static __always_inline void answer_turn_around(struct answer *answer, const struct packet *packet)
 {
@@ -31,8 +35,8 @@ static __always_inline void answer_turn_around(struct answer *answer, const stru
 }
 
 /*
- * Returns how many of the packet's payload bytes can be sent together with the PROXY header: either all or none. A
- * packet with a FIN must wait until the flow is confirmed, because only a confirmed flow tracks FINs.
+ * Returns how many of the packet's payload bytes can share a segment with the PROXY header: either all or none. It is
+ * none for a packet with a FIN, because the flow is still half-open, and FINs are tracked only once it is established.
  */
 __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 {
@@ -53,8 +57,8 @@ __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Copies the last "bytes" bytes of the client's packet to offset "at" in the answer buffer. Zeros are appended as
- * padding for the checksum.
+ * Copies the end of the client's packet to the answer buffer (the per-CPU buffer in which packets are built). "bytes"
+ * is the length to copy, and "at" is the offset in the buffer. Appends zeros as padding for the checksum calculation.
  */
 __noinline bool append_data(hook_context *context, struct packet *packet, __u32 at, __u32 bytes)
 {
@@ -129,7 +133,10 @@ __noinline int guard_probe_build(hook_context *context, struct packet *packet)
 	return answer_header_length(packet) + sizeof(*tcp);
 }
 
-/* Replaces the packet with the segment in the answer buffer. That segment then continues through the pipeline. */
+/*
+ * Replaces the packet with the TCP segment that was built in the per-CPU answer buffer. The segment is then translated
+ * and forwarded in place of the packet.
+ */
 static __always_inline enum step segment_substitute(hook_context *context, struct scratch *scratch, int length)
 {
 	if (length <= 0 || !answer_store(context, length))

@@ -5,10 +5,12 @@
  * scheduling algorithm of ITU-T I.371, annex A. To avoid division and rounding, time is measured in jiffies multiplied
  * by the rate. In that unit a connection costs HZ, and a bucket's capacity is HZ times the burst.
  *
- * Only a new flow takes a token. Retransmissions and connections that are adopted mid-stream take none. Anyone can
- * forge a first packet and so empty another client's bucket. To prevent that, SETTINGS_PROVEN_* charges only completed
- * handshakes: a SYN is refused if the bucket is empty, but takes no token. A listener with SNI routes always charges a
- * client when its handshake completes, before the ClientHello is buffered.
+ * Only a new flow takes a token. A retransmission takes none, nor does a connection that is first seen mid-stream.
+ *
+ * An attacker can empty a client's bucket by forging SYNs from the client's address. The SETTINGS_PROVEN_* flags
+ * prevent that: the token is then taken only when the handshake completes. A SYN is still refused if the bucket is
+ * empty. A listener with SNI routes always takes the client's token when the handshake completes, before it buffers
+ * the ClientHello.
  */
 #ifndef WEIR_SELECT_LIMIT_H
 #define WEIR_SELECT_LIMIT_H
@@ -24,9 +26,12 @@ enum limit_action {
 
 /*
  * Takes a token from a bucket, and returns false if the bucket is empty. *full_at is the time at which the bucket will
- * be full. That time can be further ahead than the capacity allows, but only after the rate has been reconfigured. The
- * bucket is then reset to full. The clock must be read after *full_at. Otherwise, if another CPU has just emptied the
- * bucket, the time could appear too far ahead and cause a wrong reset.
+ * be full.
+ *
+ * Normally *full_at is at most "capacity" ahead of the clock. A larger gap means that the rate was reconfigured, and
+ * resets the bucket to full. So the code must read *full_at first and the clock second. In the opposite order, another
+ * CPU could empty the bucket between the two reads. The gap to the stale clock value could then exceed "capacity" and
+ * cause a wrong reset.
  */
 static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 capacity, enum limit_action action)
 {
@@ -97,8 +102,8 @@ static __always_inline bool limit_applies(bool source, const struct flow_entry *
 }
 
 /*
- * Checks the client's or the target's limit for a new flow. UDP is exempt from a limit that charges only completed
- * handshakes.
+ * Whether a rate limit allows a new flow. "source" selects the client's limit if true, and the target's limit if false.
+ * If the limit counts only completed handshakes, a SYN takes no token, and UDP is always allowed.
  */
 static __always_inline bool limit_allows_new(bool source, const struct flow_entry *entry,
 					     const struct settings *settings)
@@ -113,8 +118,8 @@ static __always_inline bool limit_allows_new(bool source, const struct flow_entr
 
 /*
  * Applies the rate limits to a new flow. Returns REASON_NONE, or the reason why the flow is refused. A client that is
- * over its own limit takes no token from the target's bucket. source_has_paid means that the SYN proxy has already
- * charged the client for this connection.
+ * over its own limit takes no token from the target's bucket. source_has_paid is true if the SYN proxy has already
+ * taken the client's token for this connection.
  */
 __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has_paid)
 {
@@ -130,8 +135,9 @@ __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has
 }
 
 /*
- * Applies the limits to a handshake that is about to complete. Returns REASON_NONE, or the reason why the client's ACK
- * must be dropped. The handshake can still complete after a retransmission, if a token is available by then.
+ * Applies the target's connection limit and the rate limits to the client's ACK that would complete a handshake.
+ * Returns REASON_NONE, or the reason why the ACK must be dropped. A retransmitted ACK is checked again, so the
+ * handshake can still complete later.
  */
 __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool source_has_paid)
 {
@@ -150,7 +156,10 @@ __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool sour
 	return REASON_NONE;
 }
 
-/* Whether the connection limit or rate limit of the entry's target prevents a flow from moving to that target. */
+/*
+ * Whether the entry's target must refuse a flow that is being reassigned to it from another target. A target refuses if
+ * it has reached its connection limit or its rate limit.
+ */
 __noinline bool limit_refuses_reselect(struct flow_entry *entry)
 {
 	const struct settings *settings = settings_find();

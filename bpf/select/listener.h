@@ -50,8 +50,8 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 }
 
 /*
- * Whether a packet may be addressed to a full-NAT source address. cannot_be_vip() can answer that, because its filter
- * includes the source addresses as well as the VIPs.
+ * Whether a packet may be addressed to one of the source addresses that full NAT uses towards targets. Despite its
+ * name, cannot_be_vip() covers these addresses too.
  */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
@@ -107,10 +107,13 @@ __noinline bool is_for_own_address(struct packet *packet)
 }
 
 /*
- * Finds a packet's listener, first by VIP and then by interface. The lookup by interface is skipped for a packet with a
- * VLAN tag, because that packet belongs to a VLAN device and not to the interface where it arrived. A listener for a
- * single port takes precedence over a listener for a range. A VIP is served on every attached interface, except those
- * in the map retiring_links.
+ * Finds a packet's listener, first by VIP and then by interface. A listener for a single port takes precedence over a
+ * listener for a port range.
+ *
+ * A VIP is served on every attached interface, except those in the map retiring_links, which accept no new connections.
+ *
+ * The lookup by interface is skipped for a packet with a VLAN tag. That packet belongs to a VLAN device, not to the
+ * interface where it arrived.
  */
 static __always_inline struct service *listener_find(const struct packet *packet)
 {

@@ -2,9 +2,9 @@
 /*
  * Counts the current connections of each target, for the least-connections algorithm and for :max-connections.
  *
- * Incomplete handshakes are counted too, as "pending". Otherwise all SYNs of a burst would go to the same target. A SYN
- * may be forged, so it counts for at most two seconds, and only influences which target is preferred. Only confirmed
- * connections can make a target full.
+ * Incomplete handshakes are counted too, as "pending". Otherwise the counts would not change during a burst of SYNs,
+ * and all those SYNs would go to the same target. A SYN may be forged, so a pending handshake counts for at most two
+ * seconds, and only makes its target less preferred. Only confirmed connections can make a target full.
  */
 #ifndef WEIR_SELECT_LOAD_H
 #define WEIR_SELECT_LOAD_H
@@ -16,7 +16,7 @@ static __always_inline struct load *load_of(__u32 target)
 	return bpf_map_lookup_elem(&loads, &target);
 }
 
-/* The time in seconds, for pending handshakes and for struct first_choice. */
+/* The current time in seconds. Used to expire pending handshakes and cached targets (struct first_choice). */
 static __always_inline __u32 seconds(const struct settings *settings)
 {
 	return jiffies() / settings->hz;
@@ -36,7 +36,7 @@ static __always_inline bool load_is_full(const struct load *load)
 	return load && load->limit && load->active >= (__s32)load->limit;
 }
 
-/* Whether a target will be full when its pending handshakes are complete. */
+/* Whether a target's open connections plus its pending handshakes reach its connection limit. */
 static __always_inline bool load_is_filling(const struct load *load, __u32 now)
 {
 	return load && load->limit && load_expected(load, now) >= load->limit;

@@ -14,13 +14,13 @@
 #include "select/maglev.h"
 
 #define MEMBERS_SHARE 16
-/* Maglev tables with fewer slots have no member list. For example, a single target's table has only one slot. */
+/* The minimum size of a Maglev table that has a member list. A single target's table, with one slot, has none. */
 #define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE)
 #define MEMBERS_UNLISTED 0xffff /* stored instead of the number of active targets if the member list does not fit */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
 #define MEMBERS_SEARCHED 1024 /* the limit for a search among targets; only DNS names can yield more targets */
-#define SLOTS_IN_PART 96 /* Maglev slots searched per call; kept low because the verifier follows each iteration */
-#define PARTS_SEARCHED 86 /* enough calls to search 8,209 slots; any larger Maglev table has a member list */
+#define SLOTS_IN_PART 96 /* slots per has_slot_in_part() call; low, as the verifier checks each loop iteration */
+#define PARTS_SEARCHED 86 /* enough parts to cover 8,209 slots; any larger Maglev table has a member list */
 
 /* Returns the 16-bit value at this position in the map "members", or -1 if the position is out of range. */
 static __always_inline int member_word(__u32 position)
@@ -123,8 +123,8 @@ __noinline int nth_member(__u32 offset, __u32 size, __u32 n)
 }
 
 /*
- * Returns the nth member of a Maglev table, active or draining, or -1 after the last. If the table has no member list,
- * as with a single target, its slots are read instead.
+ * Returns the nth target of a Maglev table, counting active and draining targets. Returns -1 if n is past the end. Some
+ * tables have no member list, such as the table of a single target. For those, returns the target in slot n.
  */
 static __always_inline int listed_member(struct group slice, __u32 n)
 {
@@ -137,13 +137,13 @@ static __always_inline int listed_member(struct group slice, __u32 n)
 
 enum serving {
 	SERVES_NEW,   /* the target must accept new connections */
-	SERVES_DATAGRAMS, /* the target must be allowed to keep its UDP flows, so it may be draining */
+	SERVES_DATAGRAMS, /* the target must be active or draining, which is enough to keep a UDP flow */
 	SERVES_IF_SELECTED,   /* the target must be the one that the Maglev table selects for this packet */
 };
 
 /*
- * Whether the target of an existing flow may serve this packet, by the criterion in "how". If the listener is gone or
- * has no targets, a UDP flow may keep its target.
+ * Whether the target of an existing flow may still serve this packet. "how" selects the condition. If the listener was
+ * removed or has no targets, only SERVES_DATAGRAMS is met, so that UDP flows keep their target.
  */
 __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 {

@@ -43,8 +43,8 @@ __noinline int latest_target(struct persistence *stored)
 }
 
 /*
- * Returns the group's target that has the address in the persistence entry "stored". Returns -1 if that target has
- * failed or was removed. A draining target still counts, so it keeps its clients.
+ * Returns the index of the target in the group whose address matches the persistence entry "stored". Returns -1 if that
+ * target has failed or was removed. A draining target is still returned, so that it keeps its clients.
  */
 static __always_inline int stored_target(struct choice *choice, struct persistence *stored)
 {
@@ -63,10 +63,9 @@ static __always_inline int stored_target(struct choice *choice, struct persisten
 }
 
 /*
- * Returns the cache entry for a new client. The entry remembers the target of the client's first connection for one to
- * two seconds. No persistence entry exists until a handshake completes. So without this cache, round robin or least
- * connections would send the client's simultaneous connections to different targets. At worst, a flood evicts entries
- * from the cache.
+ * Returns the cache entry that remembers a new client's first target for one to two seconds. A client gets a
+ * persistence entry only when a handshake completes. Until then, this cache sends the client's parallel connections to
+ * one target, even with round robin or least connections. A SYN flood can do no more harm than to evict cache entries.
  */
 static __always_inline struct first_choice *first_choice_of(__u32 client)
 {
@@ -76,8 +75,8 @@ static __always_inline struct first_choice *first_choice_of(__u32 client)
 }
 
 /*
- * Returns the target that session persistence binds the client to. If there is none, returns -1 and updates *choice for
- * the selection of the client's first target.
+ * Returns the index of the target that session persistence binds the client to. Returns -1 if the client is not bound
+ * yet. In that case, *choice is prepared so that the caller can select a target.
  */
 __noinline int persistent_target(struct packet *packet, struct service *service, struct choice *choice)
 {

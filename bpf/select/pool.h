@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Selects the target of a new flow when more than the hash is involved. The following are applied in order:
+ * Selects the target of a new flow when the flow's hash alone does not decide. The steps are, in order:
  *
- * 1. :allow and :deny.
- * 2. Stored persistence.
- * 3. The algorithm. For round robin, the Maglev table holds the targets in rotation, and a counter selects the slot.
- * 4. :max-connections. If pending handshakes would fill the target, the least loaded target with spare capacity is used.
+ * 1. The access lists :allow and :deny.
+ * 2. Session persistence: the target that is stored for the client.
+ * 3. The balancing algorithm. For round robin, the slots of the Maglev table list the targets in rotation, and a
+ *    counter selects the next slot.
+ * 4. :max-connections. Pending handshakes count toward this limit. If the selected target has reached the limit, the
+ *    least loaded target with spare capacity is used.
  *
- * pool_select() has no side effects, because the packet may be a retransmission, or be processed again at TC.
+ * pool_select() has no side effects, because it can run twice for one connection. The packet may be a retransmission,
+ * or XDP may pass it on to TC, which processes it again.
  */
 #ifndef WEIR_SELECT_POOL_H
 #define WEIR_SELECT_POOL_H
@@ -25,8 +28,8 @@ static __always_inline bool is_pooled(const struct service *service, const struc
 }
 
 /*
- * Returns a group's round robin counter. The counter's index includes the proxy's ID, because different proxies with
- * identical groups share one group number but need separate counters.
+ * Returns the round robin counter of a target group. Proxies with identical target groups share one group number, but
+ * each proxy needs its own counter. So the counter's index also depends on the proxy's ID.
  */
 static __always_inline __u64 *round_robin_counter(const struct packet *packet, const struct service *service,
 						  const struct choice *choice)
@@ -40,10 +43,10 @@ static __always_inline __u64 *round_robin_counter(const struct packet *packet, c
 struct search {
 	struct member_list list;
 	__u32 now;
-	__u32 load; /* load, weight and target describe the best target so far; weight is 0 until there is one */
-	__u16 weight;
+	__u32 load; /* the best target's number of connections, including its pending handshakes */
+	__u16 weight; /* the best target's weight; 0 until a target has been found */
 	__u16 target;
-	__u16 preferred; /* the target in the Maglev slot; it wins a tie, so ties are split by weight */
+	__u16 preferred; /* the target that the Maglev table chose; it wins ties, so that ties follow the weights */
 	bool has_room; /* the best target is below its limit, even with its pending handshakes */
 };
 
@@ -109,8 +112,9 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	if (!packet || !service || !choice || !settings)
 		return -REASON_NO_TARGET;
 	/*
-	 * A connection that is adopted mid-stream already has a target, but this node does not know which. The best
-	 * guess is the persistence entry or, without an entry, the hash.
+	 * A TCP packet other than a SYN belongs to an existing connection that this node is adopting. That connection
+	 * already has a target, but this node does not know which. The best guess is the target of the client's
+	 * persistence entry. Without such an entry, the hash decides.
 	 */
 	if (!is_syn(packet) && !is_udp(packet))
 		return index >= 0 ? index : (__u16)slot_target(choice->slice.offset + choice->slot);
@@ -135,8 +139,9 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 }
 
 /*
- * Records the choice of pool_select() after the flow has been opened. Updates the round robin counter, the target cache
- * for new clients, and the target's count of pending handshakes.
+ * Records the choice of pool_select() after the flow has been opened. Advances the round robin counter, and counts a
+ * pending handshake for the target. Also caches the target for a client that has no persistence entry yet; see
+ * first_choice_of().
  */
 __noinline int pool_commit(struct packet *packet, struct service *service, struct choice *choice, __u32 target)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Routing by TLS server name (SNI) with delayed binding. This host completes the client's handshake, reads the server
- * name, and only then connects to a target.
+ * name, and only then connects to a target. The connection's state is kept in a struct hello. If the table of these
+ * structs has no room for a new connection, an older connection is evicted.
  *
  *   stage       event                                  what this host sends               next stage
  *   (none)      the client's SYN                       a SYN-ACK with a cookie            (none)
@@ -9,7 +10,7 @@
  *   (none)      a segment of an evicted connection     an RST, see eviction_note()        (none)
  *   READING     data, but not yet the server name      an ACK                             READING
  *   READING     the name, no name, or the timeout      the client's SYN, to the target    CONNECTING
- *   READING     an unreadable hello, with :reject      an RST                             DONE
+ *   READING     a bad ClientHello, if :reject is set   an RST                             DONE
  *   CONNECTING  the retransmission timeout             the SYN again                      CONNECTING
  *   CONNECTING  the target's SYN-ACK                   the buffered bytes, to the target  REPLAYING or DONE
  *   REPLAYING   the retransmission timeout             the buffered bytes again           REPLAYING
@@ -19,12 +20,13 @@
  * REPLAYING is needed only if this host has acknowledged some of the client's bytes or must send a PROXY header. If the
  * target does not answer within the handshake timeout, the client gets an RST and the stage becomes DONE.
  *
- * The segment that completes the name is never acknowledged here, so the client retransmits it if it is lost. Earlier
- * segments must be acknowledged, because the client may wait for an ACK before it sends more. That happens with Nagle's
- * algorithm, after an initial window of ten segments, or if the second segment is lost.
+ * This host does not acknowledge the segment that completes the server name. So if that segment is lost on its way to
+ * the target, the client retransmits it. Earlier segments must be acknowledged, because the client may wait for an ACK
+ * before it sends more. A client waits if it uses Nagle's algorithm, if it has sent its initial window of ten segments,
+ * or if its second segment is lost.
  *
  * The SYN to the target goes through balance() like any client's SYN, so weights, limits and circuit breakers apply. At
- * DONE the flow is confirmed, and its packets no longer come to this code; see mode/splice.h.
+ * DONE the flow is established. Its later packets are handled by mode/splice.h instead of this code.
  *
  * bind() in weir_hello.bpf.c calls the steps. The steps for clients' packets are in bind_client.h, and those for
  * targets' packets are in bind_target.h.
@@ -52,15 +54,15 @@ enum bind_step {
 	BIND_REPORT_MSS,
 
 	/* The following values end bind() and determine the packet's verdict. */
-	BIND_ANSWER, /* send the segment binding->out back to the sender, and count binding->reason */
-	BIND_DROP, /* drop the packet, and count binding->reason */
+	BIND_ANSWER, /* reply with the segment binding->out, and increment the counter for binding->reason */
+	BIND_DROP, /* drop the packet, and increment the counter for binding->reason */
 	BIND_REDIRECTED,
 	BIND_BALANCE, /* run the packet through the normal pipeline, balance() */
 };
 
-#define READING_SECONDS 10 /* a client always gets at least this long after the handshake to send the server name */
-#define REMAINDER_SECONDS 7 /* extra time to finish a ClientHello that begins just before the timeout */
-#define REPLAYS_A_SECOND 5 /* sets the first retransmission timeout to 200 ms, which is also Linux's minimum */
+#define READING_SECONDS 10 /* the minimum of reading_timeout(), the time allowed for sending the server name */
+#define REMAINDER_SECONDS 7 /* added to hello->timeout, so that a client can finish a ClientHello that began late */
+#define REPLAYS_A_SECOND 5 /* buffered bytes are first retransmitted after 1/5 s = 200 ms, Linux's minimum RTO */
 
 static __always_inline enum bind_step bind_drop(struct hello_scratch *binding, enum reason reason)
 {
@@ -94,8 +96,8 @@ static __always_inline struct hello *current_hello(const struct hello_scratch *b
 }
 
 /*
- * Returns the deadline for the server name, in jiffies after the handshake. It applies once the client has begun to
- * send its ClientHello.
+ * Returns how long a client may take to send the server name, in jiffies from the end of the TCP handshake. This limit
+ * replaces hello->timeout once the client has begun to send its ClientHello.
  */
 static __always_inline __u32 reading_timeout(const struct hello *hello, const struct settings *settings)
 {
@@ -126,8 +128,8 @@ static __always_inline void hello_back_off(struct hello *hello, __u32 initial, c
 }
 
 /*
- * Ends the confirmed flow that has the entry's addresses and ports. This is safe because the client's valid SYN cookie
- * proves that it has opened a new connection.
+ * Ends an earlier connection with the same addresses and ports as the entry, if the flow table still has one. This is
+ * safe: the client has returned a valid SYN cookie, which proves that it has opened a new connection.
  */
 static __always_inline void end_previous_flow(struct hello *hello, struct flow_entry *entry)
 {

@@ -38,9 +38,9 @@ __noinline bool is_duplicate_syn(struct hello_scratch *binding)
 }
 
 /*
- * Sets FLOW_REOPENING on an existing flow that has the SYN's addresses and ports. The flow is not ended, because the
- * SYN may be forged. While the flag is set, the flow's packets come to this program, which waits for either a valid SYN
- * cookie or evidence that the old connection continues.
+ * Sets FLOW_REOPENING on an existing flow that has the SYN's addresses and ports. The SYN may be forged, so it must not
+ * end the flow. While the flag is set, the SNI program inspects the flow's packets. A valid SYN cookie then opens the
+ * new connection. Other traffic shows that the old connection is still in use.
  */
 static __always_inline void flag_reopening(struct flow_entry *entry, struct hello_scratch *binding)
 {
@@ -129,9 +129,9 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether to drop a foreign segment. Such a segment has the addresses and ports of the connection in "hello", but its
- * sequence numbers do not match. Once the target has answered the SYN, a foreign segment is dropped only if it is an
- * RST, which would end the new flow.
+ * Whether to drop a segment that has the addresses and ports of the pending connection "hello", but the wrong sequence
+ * numbers. Before the target answers the SYN, all such segments are dropped. While the buffered bytes are sent to the
+ * target, only an RST is dropped, because it would end the new flow. After that, nothing is dropped.
  */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
 {
@@ -143,15 +143,15 @@ enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the first segment of a new connection */
 	/*
-	 * This is probably a later segment that has overtaken the first segment. It is not buffered, because such a
-	 * segment is easy to forge.
+	 * The segment is probably a later one of a new connection, and has overtaken the first segment. It is not
+	 * buffered, because it is easier to forge than a first segment.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
 
 /*
- * Whether a flow's target may have closed its socket. If so, the target would answer the segments of the client's next
- * connection with an RST.
+ * Whether the target may have closed its socket for this flow. The client may then reuse the port for a new connection.
+ * If the segments of that connection followed the old flow, the target would answer them with an RST.
  */
 static __always_inline bool target_may_have_closed(const struct flow *flow)
 {
@@ -172,14 +172,16 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * An offset of 0 means that the SYN cookie is valid, so the segment opens a new connection. The exception is a
-	 * segment of an existing SYN-proxied flow, if that flow has seen no new SYN.
+	 * An offset of 0 means that the SYN cookie is valid, so the segment normally opens a new connection. But if
+	 * this host answered the SYN of an existing flow, that flow's segments can also carry a valid cookie. They open
+	 * a new connection only if another SYN has arrived since (FLOW_REOPENING).
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * A segment without a valid cookie shows that the old connection continues, so clear FLOW_REOPENING. Keep the flag if
-	 * the flow has begun to close, because its last packets may arrive after the next connection's SYN.
+	 * A segment without a valid SYN cookie shows that the old connection is still in use. So clear FLOW_REOPENING,
+	 * which a SYN on the same ports has set. Keep the flag if the old connection is closing: its last segments may
+	 * arrive after the new connection's SYN.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -207,7 +209,10 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 		return is_source_limited(scratch, LIMIT_TAKE) ? bind_drop(binding, REASON_SOURCE_LIMITED) :
 								BIND_OPEN_HELLO;
 	if (!hello && was_evicted(binding->hash, &binding->in)) {
-		/* Remove any half-open flow now, or its timeout would be counted as a failure of the target. */
+		/*
+		 * The pending connection was evicted, so it is reset. Also remove its half-open flow, if any. That flow
+		 * would time out, and the timeout would count as a failure of the target.
+		 */
 		record_remove(&scratch->entry, HALF_OPEN);
 		return bind_reset(binding, REASON_CONNECTION_UNKNOWN);
 	}
@@ -217,8 +222,8 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 }
 
 /*
- * Removes the unconfirmed and replicated flows that have the new connection's addresses and ports. If a replicated flow
- * remained, the target's next packet would make this node take that flow over.
+ * Removes older flows with the new connection's addresses and ports, if they are half open or are replicas of a peer's
+ * flow. If a replica remained, the target's next packet would match it, and this node would take over the old flow.
  */
 static __always_inline void remove_previous_records(struct hello *hello, struct flow_entry *entry)
 {
@@ -255,8 +260,9 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Make sure that the timer packet (tick.h) is circulating. The timer packet starts as a copy of this packet,
-	 * and is later rewritten into other segments. That works only if this packet has no IP options.
+	 * Start the retransmission timer unless it is running. The timer is a packet that circulates through a veth
+	 * pair (see tick.h). It starts as a copy of the current packet, and is later rewritten into other segments.
+	 * That rewrite requires a packet without IP options.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
@@ -335,8 +341,8 @@ __noinline enum bind_step receive_segment(hook_context *context, struct scratch 
 }
 
 /*
- * Rewrites the packet into the client's SYN to the target. Each attempt looks up the SNI route again, because the route
- * may have changed.
+ * Rewrites the packet into a SYN to the target, sent on the client's behalf. Each retransmission of this SYN looks up
+ * the SNI route again, because the configuration may have changed.
  */
 __noinline enum bind_step connect_target(hook_context *context, struct scratch *scratch, struct hello_scratch *binding)
 {
@@ -360,7 +366,7 @@ __noinline enum bind_step connect_target(hook_context *context, struct scratch *
 		.sequence = hello->first - 1,
 		.flags = TCP_SYN,
 		.window = min_u32(hello->window << (scale == NO_SCALE ? 0 : scale), 0xffff),
-		/* An upgrade from an older version leaves client_mss at 0. */
+		/* client_mss is 0 if an older version accepted this connection before an upgrade. */
 		.mss = hello->client_mss ?: cookie_mss(hello->cookie),
 		.scale = scale,
 		.sack = cookie_sack(hello->cookie),

@@ -14,8 +14,8 @@
 #include "sni/route_mark.h"
 
 /*
- * Confirms the flow, and applies the FIN flags in "fins". Returns false if the flow conflicts with another flow, for
- * example a flow from the same client port to the same target.
+ * Confirms the flow (marks it as established). "fins" has a flag for each side that has already sent a FIN. Returns
+ * false on a conflict with another flow, for example a flow from the same client port to the same target.
  */
 static __always_inline bool confirm_spliced(struct scratch *scratch, __u8 fins)
 {
@@ -26,8 +26,8 @@ static __always_inline bool confirm_spliced(struct scratch *scratch, __u8 fins)
 }
 
 /*
- * Whether the target's packet acknowledges our SYN. The SYN's sequence number was lowered by the length of any PROXY
- * header.
+ * Whether the target's packet acknowledges the SYN that this host sent. If the flow has a PROXY header, this host
+ * lowered the SYN's sequence number by the header's length, to make room for the header before the client's data.
  */
 static __always_inline bool acknowledges_syn(struct scratch *scratch, const struct hello_scratch *binding,
 					     const struct hello *hello)
@@ -36,8 +36,8 @@ static __always_inline bool acknowledges_syn(struct scratch *scratch, const stru
 }
 
 /*
- * Whether this host must deliver bytes that the client will not retransmit: acknowledged data, or a PROXY header. The
- * flow then stays half open until the target has acknowledged those bytes.
+ * Whether this host must send the target bytes that the client will not retransmit. These are client data that this
+ * host has already acknowledged, or a PROXY header. The flow stays half open until the target acknowledges them.
  */
 static __always_inline bool has_pending_bytes(const struct hello *hello, const struct flow *flow)
 {
@@ -55,13 +55,13 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			note_retried_refusal(&scratch->entry);
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
-			/* Inject an empty segment, which triggers the next SYN as an expired timer would. */
+			/* Retry at once: the timer is now due, so an injected empty segment triggers the next SYN. */
 			hello_inject(context, hello, hello->spans[0].to, 0);
 			return bind_drop(binding, REASON_SYN_REFUSED);
 		}
 		/*
-		 * Translate the RST to the exact sequence number that the client expects, or the client would ignore it
-		 * (RFC 5961 section 3.2).
+		 * Translate the RST's sequence number to exactly the number that the client expects next. The client
+		 * does not accept an RST with any other number (RFC 5961 section 3.2).
 		 */
 		scratch->entry.flow.sequence_offset = hello->cookie + 1 - binding->in.sequence;
 		record_write(&scratch->entry, HALF_OPEN);
@@ -72,8 +72,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 	    is_direct_reply(context, &scratch->packet))
 		return BIND_BALANCE;
 	/*
-	 * The target still has an earlier connection from this port, most often in TIME-WAIT. Reset that connection as
-	 * a client would (RFC 9293 section 3.5.1), and let the timer retransmit the SYN at once.
+	 * The target still has an earlier connection from this client port, most often in TIME-WAIT. Reset that
+	 * connection as a client would (RFC 9293 section 3.5.1). After the first attempt, retransmit the SYN at once.
 	 */
 	if (hello->tries == 1)
 		hello_set_timer(hello, jiffies());
@@ -81,8 +81,9 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 }
 
 /*
- * Whether this packet from the target may confirm the flow. Only flows with a PROXY header are restricted. The packet
- * must then acknowledge that header or be an RST, and it must pass the reverse path check.
+ * Whether this packet from the target may confirm the flow, that is, mark it as established. Without a PROXY header,
+ * any packet may. With a PROXY header, the packet must pass the reverse path check, and must either acknowledge the
+ * header or be an RST.
  */
 static __always_inline bool may_confirm(hook_context *context, struct scratch *scratch, const struct segment *segment)
 {
@@ -105,7 +106,7 @@ __noinline enum bind_step match_target(hook_context *context, struct scratch *sc
 		return BIND_DROP;
 	has_accepted = scratch->entry.flow.state == FLOW_SYN_RECEIVED;
 	flags = binding->in.flags;
-	if (!hello || hello->stage < STAGE_CONNECTING) { /* the connection's entry was evicted */
+	if (!hello || hello->stage < STAGE_CONNECTING) { /* this connection's struct hello was evicted */
 		if (has_accepted && may_confirm(context, scratch, &binding->in))
 			confirm_spliced(scratch, 0);
 		else if (!has_accepted && flags & (TCP_SYN | TCP_RST))
@@ -150,10 +151,10 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	route_mark(entry, hello->route);
 	end_previous_flow(hello, entry);
 	if (!has_pending_bytes(hello, &entry->flow))
-		return REASON_NONE; /* the caller confirms the flow, and that writes it to the table */
+		return REASON_NONE; /* the caller confirms the flow, which also writes it to the flow table */
 	/*
-	 * A closing flow may lead from this client port to the target through another VIP. Remove that flow, because it
-	 * would capture the replies.
+	 * The same client port may still have a closing flow to the same target through another VIP. Remove the closing
+	 * flow, because the target's replies would match it instead of the new flow.
 	 */
 	resolve_conflicts(entry);
 	hello_enter(hello, STAGE_REPLAYING);
@@ -174,8 +175,8 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * If the MSS limit was lowered after this host sent its SYN-ACK, the client may have been offered a larger MSS.
-	 * The time of that SYN-ACK is not stored, so assume the earliest possible time.
+	 * The MSS that this host offers may have been lowered since it sent its SYN-ACK to this client. The client then
+	 * still uses the old, larger MSS. The time of that SYN-ACK is not stored, so assume the earliest possible time.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

@@ -28,11 +28,11 @@
 #define READ_MORE -2 /* the parser needs more bytes from the client */
 
 /*
- * The ClientHello field that is read next. All fields before FIELD_NAME are integers. Do not renumber these values,
- * because an upgrade copies the parser's state to the new data path.
+ * The ClientHello field that the parser reads next. The fields listed before FIELD_NAME are read as integers. Do not
+ * renumber this enum, because an upgrade copies the parser's state to the new data path.
  */
 enum field {
-	FIELD_MESSAGE, /* the handshake message's type and length */
+	FIELD_MESSAGE, /* the length of the session ID; the next three fields are also lengths */
 	FIELD_SESSION, /* this value and the next three stand for the length prefixes of TLS vectors */
 	FIELD_CIPHERS,
 	FIELD_COMPRESSIONS,
@@ -58,8 +58,9 @@ static __always_inline int read_proxy_header(struct hello_reader *reader, __u8 f
 }
 
 /*
- * Sets up the parser to skip some bytes and then read a field of this size. A ClientHello that ends just before its
- * extensions, or just after one of them, is valid but has no server name.
+ * Prepares the parser to skip "skip" bytes and then read a field of "bytes" bytes. If the ClientHello ends before that
+ * field, it is normally unreadable. But it may end just before the list of extensions, or just after an extension. Then
+ * it is valid, and has no server name.
  */
 static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip, enum field field, __u32 bytes)
 {
@@ -131,8 +132,8 @@ static __always_inline int read_record_header(struct hello_reader *reader, __u8 
 }
 
 /*
- * Appends a byte to the server name, or returns false if the byte is invalid. For example, a NUL would truncate the
- * name, and "*" would match a wildcard route.
+ * Appends a byte to the server name, or returns false if the byte is invalid. For example, NUL is invalid because it
+ * would truncate the name, and "*" is invalid because it would match a wildcard route literally.
  */
 static __always_inline bool read_name(struct hello *hello, __u8 byte)
 {

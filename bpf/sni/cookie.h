@@ -44,9 +44,9 @@ static __always_inline __u32 cookie_scale(__u32 cookie)
 }
 
 /*
- * Returns the length of a cookie period in jiffies. A SYN cookie is valid until the end of the next period. A period is
- * at least as long as the ClientHello timeout, because a client may need its cookie until that timeout. This happens if
- * the client's ACK was lost or its table entry was evicted.
+ * Returns the length of a cookie period in jiffies. A SYN cookie is valid in the period in which it was issued, and in
+ * the next one. A period lasts at least as long as the ClientHello timeout, because the cookie may be needed until
+ * then. If the client's ACK was lost or its table entry was evicted, a later segment is validated by the cookie.
  */
 static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct settings *settings)
 {
@@ -111,8 +111,8 @@ static __always_inline __u32 cookie_make(struct flow_key *key, const struct segm
 }
 
 /*
- * Returns a segment's offset in the client's stream, as computed from its SYN cookie. If the cookie is invalid, the
- * result is a random number below 2^24.
+ * Returns a segment's offset in the client's byte stream. The offset is computed from the segment's sequence number and
+ * the SYN cookie that it acknowledges. If the cookie is invalid, the result is a random number below 2^24.
  */
 static __always_inline __u32 cookie_offset(struct flow_key *key, const struct segment *segment, __u32 period)
 {

@@ -107,8 +107,8 @@ __noinline int count_hello(__u32 proxy, __u32 outcome)
 }
 
 /*
- * Frees a connection's entry. "outcome" is counted only in STAGE_READING, because in later stages the connection's
- * outcome has already been counted.
+ * Frees a connection's entry. If the connection is still waiting for the server name (STAGE_READING), also increments
+ * the counter for "outcome". A connection in a later stage has already been counted.
  */
 __noinline int hello_end(struct hello *hello, __u32 outcome)
 {
@@ -138,9 +138,10 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot that remembers the SYN cookie of an evicted connection. An empty slot holds 0. The cookie is stored
- * if this host had already acknowledged some of the client's bytes. The client will not retransmit those bytes and
- * would wait forever, so its next segment is answered with an RST.
+ * Returns the slot that remembers the SYN cookie of a connection that was evicted from this table. An empty slot holds
+ * 0. The cookie is stored only if this host has acknowledged bytes that the eviction discards. The client will not
+ * retransmit those bytes and would wait forever. The stored cookie lets this host answer the client's next segment with
+ * an RST instead.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -156,8 +157,9 @@ static __always_inline bool was_evicted(__u32 hash, const struct segment *segmen
 }
 
 /*
- * Allocates and clears an entry for a connection, and returns its index in the set. "way" is the result of
- * hello_find(). If that found an entry, the entry is reused. Otherwise the set's oldest entry is taken.
+ * Allocates and clears an entry for a connection, and returns the entry's index in its set. "way" is the result of
+ * hello_find(). If hello_find() found an entry for the connection, that entry is reused. Otherwise oldest_way() chooses
+ * the entry.
  */
 __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 {
@@ -169,7 +171,10 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 		return HELLO_WAYS;
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
-	/* An evicted client may have missed our ACK. It then resends all its data, so it needs no RST. */
+	/*
+	 * The new entry may be for a connection that was evicted earlier. If that client missed our ACK, it is now
+	 * resending all its data. Nothing is lost, so cancel the RST that its eviction note would cause.
+	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;
 	hello_end(hello, way < HELLO_WAYS ? HELLO_ABANDONED : HELLO_EVICTED);
@@ -275,7 +280,7 @@ __noinline int span_inject(hook_context *context, struct hello *hello, __u32 fro
 
 	if (!hello)
 		return 0;
-	/* An upgrade from an older version leaves replay_mss at 0. */
+	/* replay_mss is 0 if an older version of Weir created this entry before an upgrade. */
 	size = min_u32(hello->replay_mss ?: MSS_DEFAULT_V4, HELLO_PART);
 #pragma clang loop unroll(disable)
 	for (int i = 0; i <= HELLO_ROOM / MSS_MIN && from < to; i++) {

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Chooses the TCP options that clients are offered before their target is known. Window scales can be translated later,
- * but the MSS and SACK cannot. So each proxy learns its targets' MSS and whether they accept SACK, and limits its
- * offers accordingly for a day.
+ * With SNI routing, the data path answers a client's SYN before it knows the target. This file chooses the TCP options
+ * of that SYN-ACK. If the target later uses another window scale, the data path can translate it. It cannot translate
+ * the MSS or SACK. So each proxy learns its targets' MSS and whether they accept SACK. For one day, it then offers
+ * clients no more than the targets accept.
  *
- * SACK must not be offered if the target declines it. The client would not treat duplicate ACKs without SACK blocks as
- * a sign of loss, and would wait for its retransmission timeout each time. Linux declines SACK and window scaling
- * whenever it uses a SYN cookie for a SYN without timestamps.
+ * SACK must not be offered to a client if the target declines it. The target would send duplicate ACKs without SACK
+ * blocks. The client would not treat them as a sign of loss, and would wait for its retransmission timeout each time.
+ * Linux declines SACK and window scaling whenever it uses a SYN cookie for a SYN without timestamps.
  */
 #ifndef WEIR_SNI_OFFER_H
 #define WEIR_SNI_OFFER_H
@@ -36,8 +37,9 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 }
 
 /*
- * Records a target's MSS and returns true, provided that it is below the client's MSS. An equal MSS is ignored, because
- * some targets merely echo a client's small MSS. Otherwise one client could lower the MSS for all other clients.
+ * Learns from the MSS in a target's SYN-ACK. Returns false and ignores the MSS unless it is below both the client's MSS
+ * and the Ethernet default. Some targets merely echo the client's MSS. If an echoed value were recorded, one client
+ * with a small MSS could lower the MSS for all other clients.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
@@ -56,9 +58,10 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 }
 
 /*
- * Records that a target declines SACK. From then on our SYNs do not offer SACK, so later SYN-ACKs cannot show whether
- * the target still declines it. This function then checks whether the target declines window scaling, because Linux
- * declines both options while it uses SYN cookies.
+ * Records whether a target's SYN-ACK shows that the target declines SACK.
+ *
+ * Once a target has declined SACK, our SYNs stop offering it. Later SYN-ACKs then lack SACK in any case. So a SYN-ACK
+ * that declines window scaling renews the record instead: Linux declines both options while it uses SYN cookies.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)

@@ -26,8 +26,8 @@ static __always_inline bool may_begin_proxy_header(__u8 byte)
 }
 
 /*
- * Whether a byte differs from the signature's byte at this index. The signature is packed into integers at compile
- * time, because a string would need an extra map.
+ * Whether a byte differs from the PROXY protocol signature at this index. The signature is packed into integers at
+ * compile time, because BPF would store a string constant in an extra read-only map.
  */
 static __always_inline bool breaks_signature(const char *signature, __u32 length, __u32 index, __u8 byte)
 {

@@ -3,9 +3,9 @@
  * Records each flow's SNI route, so that the route can be shown when connections are listed. The flow record has no
  * space left, so the route is kept in an array indexed by flow ID.
  *
- * The stored value (a "mark") is the hash of the route's name XOR the flow's sequence offset. Marks need not be
- * cleared. A later flow with the same ID has a different offset, so the old mark decodes to a hash that matches no
- * route. Later versions read these marks, so the formula must not change.
+ * The stored value (a "mark") is hash(route name) XOR the flow's TCP sequence offset. A mark need not be cleared when
+ * its flow ends. The next flow with that ID has a different offset, so it decodes the old mark to a hash that matches
+ * no route. The marks survive an upgrade, so the formula must not change.
  */
 #ifndef WEIR_SNI_ROUTE_MARK_H
 #define WEIR_SNI_ROUTE_MARK_H
@@ -24,8 +24,8 @@ static __always_inline __u64 route_hash(const struct sni_key *key)
 }
 
 /*
- * Records the SNI route of a half-open flow, whose sequence offset must already be set. The entry stays valid because
- * the flow keeps its id when it is confirmed.
+ * Stores the SNI route of a half-open flow under the flow's id. The flow's sequence offset must already be set. The
+ * flow keeps its id when its handshake completes, so the route need not be stored again.
  */
 static __always_inline void route_mark(struct flow_entry *entry, __u64 route)
 {

@@ -17,8 +17,8 @@
 #define MSS_DEFAULT_V4 536 /* RFC 9293 section 3.7.1 */
 #define MSS_DEFAULT_V6 1220
 /*
- * The lowest MSS that is used for a target. The value equals Linux's min_adv_mss. It limits how many segments are
- * needed to send the buffered bytes.
+ * The lowest MSS that is used towards a target. The value equals Linux's min_adv_mss. Without this lower bound, a tiny
+ * MSS would split the client's buffered bytes into too many segments.
  */
 #define MSS_MIN 256
 #define SYN_OPTION_BYTES 12 /* MSS, SACK permitted and window scale */
@@ -79,7 +79,7 @@ __noinline bool segment_read(hook_context *context, struct packet *packet, struc
 		.acknowledgment = bpf_ntohl(tcp->ack_seq),
 		.window = bpf_ntohs(tcp->window),
 		.from = packet->transport + tcp->doff * 4,
-		/* Ignore a FIN in a first fragment, because it takes effect only after the data of the last fragment. */
+		/* Ignore the FIN flag in a first IP fragment. The FIN belongs after the data of the last fragment. */
 		.flags = packet->tcp_flags & (packet->flags & PACKET_FIRST_FRAGMENT ? ~TCP_FIN : ~0),
 	};
 	end = packet->flags & PACKET_GSO ? hook_length(context) : packet->network + packet->bytes;
@@ -129,10 +129,14 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
 }
 
 /*
- * Resizes the packet to this length, and cancels any pending checksum offload. The kernel cancels the offload when the
- * start of the transport header is cut off. The removed bytes are added back at once, because older kernels would
- * otherwise refuse a second resize. The packet may stay longer than requested, because the kernel never trims it to
- * less than the offset of its transport header.
+ * Resizes the packet to "length" bytes, and cancels any pending checksum offload.
+ *
+ * The kernel cancels the offload when the start of the transport header is removed, so this function removes those
+ * bytes. It then adds the same number of bytes back at once, because older kernels would otherwise refuse a second
+ * resize.
+ *
+ * The packet may stay longer than requested: the kernel never trims a packet to less than the offset of its transport
+ * header.
  */
 __noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 length)
 {
@@ -199,8 +203,9 @@ __noinline int headers_write(hook_context *context, struct arrival *arrival, str
 }
 
 /*
- * Rewrites the packet into this TCP segment. The addresses, MACs and VLAN tags come from "arrival", and are reversed if
- * is_answer is set. The payload comes from the buffer in "hello". Returns false if a kernel helper fails.
+ * Overwrites the packet with the TCP segment that "segment" describes. The addresses, MACs and VLAN tags come from
+ * "arrival". If is_answer is set, source and destination are swapped. The payload comes from the buffered client bytes
+ * in "hello". Returns false if a kernel helper fails.
  */
 __noinline bool segment_write(hook_context *context, struct arrival *arrival, struct segment *segment, bool is_answer,
 			      struct hello *hello)
@@ -223,7 +228,10 @@ __noinline bool segment_write(hook_context *context, struct arrival *arrival, st
 	       tags_push(context, arrival);
 }
 
-/* Sends the segment binding->out back to the interface and the MAC that the packet came from. Returns the verdict. */
+/*
+ * Sends the TCP segment in binding->out as a reply to the current packet. The reply leaves through the interface on
+ * which the packet arrived, addressed to the sender's MAC. Returns the verdict.
+ */
 __noinline int segment_answer(hook_context *context, struct packet *packet, struct hello_scratch *binding)
 {
 	if (!packet || !binding)

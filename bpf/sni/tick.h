@@ -12,8 +12,9 @@
 
 #define WAKEUPS_PER_TICK 256 /* keeps the injected segments well below a CPU's backlog limit of 1,000 packets */
 /*
- * When a connection's timer expires, one empty segment per second is injected. The connection is abandoned if this many
- * segments have no effect, because its listener or interface must have been removed.
+ * While a connection's timer is overdue, one empty segment per second is injected to trigger its timeout handling. If
+ * this many segments have no effect, the connection's listener or interface must have been removed. The connection is
+ * then abandoned.
  */
 #define WAKEUP_TRIES 5
 
@@ -23,8 +24,8 @@ static __always_inline bool is_due(__u32 time)
 }
 
 /*
- * Whether at most "duration" jiffies have passed since "time". elapsed() is not used, because it returns 0 for a time
- * that is so old that it appears to be in the future.
+ * Whether at most "duration" jiffies have passed since "time". The 32-bit clock wraps around, so a very old time can
+ * appear to be in the future. elapsed() returns 0 for such a time, so it cannot be used here.
  */
 static __always_inline bool is_recent(__u32 time, __u32 duration)
 {

@@ -40,8 +40,8 @@ struct {
 #define GENERATED_WORDS 7
 
 /*
- * Writes the whole header for every packet, because the kernel recycles the pages of live frames without resetting
- * them.
+ * Generates one packet. It writes all headers every time, because BPF_PROG_TEST_RUN in live-frames mode reuses packet
+ * buffers without resetting them.
  */
 SEC("xdp.frags")
 int generate(struct xdp_md *context)

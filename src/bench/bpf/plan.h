@@ -36,10 +36,11 @@ struct plan {
 	__u32 program;  /* for driver.bpf.c: the index of the program to run */
 	__u32 interface; /* for generator.bpf.c: the outgoing interface */
 	__u32 client; /* the last word of flow 0's client address, in host order */
-	__u32 flow; /* the flow of the last frame; the bit PLAN_ANSWERS is set if its reply comes next */
+	/* The number of the last frame's flow. The bit PLAN_ANSWERS is set if the reply to that frame is sent next. */
+	__u32 flow;
 	__u64 random;
 	__u64 sequence;
-	__u64 failed;  /* counts the packets for which the tail call or the header write failed */
+	__u64 failed; /* counts the packets for which the tail call or the header write failed */
 	__u64 jiffies; /* the current time, written by the program tell_time */
 };
 
@@ -95,8 +96,9 @@ static __always_inline int plan_fill(struct plan *plan, const struct xdp_md *con
 }
 
 /*
- * Writes the first words of the next frame, and so undoes a program's changes to the previous frame. "words" must be a
- * constant that is large enough to include the ports. Returns false if the packet is too short.
+ * Writes the headers of the next frame into the packet buffer. This also undoes the changes that the measured program
+ * made to the previous frame. "words" is the number of 64-bit words to write. It must be a constant that is large
+ * enough to include the ports. Returns false if the packet is too short.
  */
 static __always_inline int plan_write(struct plan *plan, const struct xdp_md *context, __u32 words, __be32 *client)
 {

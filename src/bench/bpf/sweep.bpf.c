@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Runs one step of the data path's flow expiry as an ordinary program instead of from the timer. The benchmark needs
- * this because the kernel's run time statistics cover only programs.
+ * Runs one step of the data path's flow expiry as a standalone BPF program. In production, the step is a BPF timer
+ * callback. The benchmark cannot time a callback, because the kernel's run time statistics cover only programs.
  */
 #include "weir_expire.bpf.c"
 

@@ -270,9 +270,10 @@ static int age(void *map, const void *key, struct flow_bucket *bucket, struct ag
 }
 
 /*
- * Gives the flows random idle times. flow.seen is updated once a second, so under steady traffic the updates are spread
- * over time. Without random idle times, a short burst of packets would update either all flows or none. The idle times
- * stay below half a second, which leaves the other half for the burst.
+ * Gives the flows random idle times, to imitate steady traffic. A packet updates flow.seen at most once a second, so
+ * under steady traffic only some packets pay for that write. If all flows had the same idle time, a short benchmark run
+ * would update either all flows or none. The idle times stay below half a second, which leaves the other half of the
+ * second for the run.
  */
 SEC("xdp.frags")
 int age_flows(struct xdp_md *context)

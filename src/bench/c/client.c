@@ -91,7 +91,10 @@ static enum progress go_on(struct talk *talk, double until)
 	return !length && talk->received == 1 ? DONE : BROKEN;
 }
 
-/* Keeps this many connections running until the deadline. If "connections" is 0, only waits for the current ones. */
+/*
+ * Keeps "connections" connections in progress until the time "until". If "connections" is 0, this function opens no new
+ * connection, and returns as soon as the current ones have ended.
+ */
 static void run(int connections, double until)
 {
 	struct epoll_event events[EVENTS];
@@ -129,8 +132,8 @@ static void measure(int connections, double seconds)
 	handshakes = bytes = 0;
 	run(connections, began + seconds);
 	/*
-	 * Wait for pending handshakes, because they have already used CPU time. Keep the wait short, so that a stalled
-	 * handshake does not skew the rate.
+	 * Let the pending handshakes finish. Their CPU time is already part of the measurement, so they must be counted
+	 * too. Keep the wait short: it adds to the measured time, so a stalled handshake would lower the rate.
 	 */
 	run(0, now() + seconds / 5);
 	printf("{\"seconds\": %f, \"machineSeconds\": %f, \"handshakes\": %ld, \"bytes\": %ld, ", now() - began,

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 /*
- * Opens a listening socket. Its struct talk has is_server set to false, which tells the event loop that it is a
- * listener.
+ * Opens a listening socket and adds it to the epoll set. The event loop recognizes a listening socket by is_server
+ * being false in its struct talk (the per-socket state).
  */
 static void listen_on(const char *port, int poll)
 {

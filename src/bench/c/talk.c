@@ -49,7 +49,10 @@ int socket_new(void)
 	return made;
 }
 
-/* RESUMED uses TLS 1.2, because TLS 1.3 performs a key exchange even when it resumes a session. */
+/*
+ * Creates a TLS context. The kind RESUMED uses TLS 1.2, which resumes a session without a key exchange. TLS 1.3 would
+ * perform one.
+ */
 SSL_CTX *context_new(enum kind kind, bool is_server)
 {
 	SSL_CTX *context = SSL_CTX_new(TLS_method());
@@ -102,7 +105,10 @@ struct talk *talk_new(int socket, int poll, SSL_CTX *context, bool is_server)
 	return talk;
 }
 
-/* Sends this endpoint's recorded flights, and compares the received flights with the recording. */
+/*
+ * Replays a recorded TLS handshake, one flight (a group of handshake messages) at a time. Sends this side's flights,
+ * and checks that the peer's flights match the recording.
+ */
 static enum progress replay(struct talk *talk)
 {
 	char got[FLIGHT_ROOM];

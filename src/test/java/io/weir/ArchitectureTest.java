@@ -96,7 +96,10 @@ class ArchitectureTest {
                 .check(WEIR);
     }
 
-    /** Each row has a package and its allowed dependencies, which keep it testable without a kernel or a network. */
+    /**
+     * Each row lists a package and the packages that it may use. The restriction keeps the package testable without a
+     * kernel or a network.
+     */
     @ParameterizedTest
     @CsvSource({
         "config.importer.., model.. config.importer..",

@@ -44,8 +44,8 @@ final class DataPathArchitectureTest {
     private static final Pattern FUNCTION = Pattern.compile("(?m)^(?:static|__noinline) [^(]*\\b(\\w+)\\(");
     private static final Pattern CALL = Pattern.compile("(\\w+)\\(");
     /**
-     * Matches code that writes a flow's state. It excludes {@code key.word}, where the fast path builds a state word
-     * only as a lookup key.
+     * Matches C code that changes a flow's state: an assignment to {@code state}, or a call of {@code word_with()}. It
+     * skips {@code key.word = word_with(...)}, because that builds a lookup key and changes no flow.
      */
     private static final Pattern STATE_WRITE =
             Pattern.compile("((?:\\.|->)state\\s+=\\s[^;]*|(?<!key\\.word = )word_with\\([^;]*)");

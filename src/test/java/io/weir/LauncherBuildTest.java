@@ -73,7 +73,7 @@ class LauncherBuildTest {
     }
 
     @Test
-    void build_output_under_sudo_belongs_to_the_checkout_owner_even_after_a_failure(@TempDir Path directory)
+    void files_built_under_sudo_belong_to_the_checkouts_owner_even_if_the_build_fails(@TempDir Path directory)
             throws Exception {
         assumeTrue(LauncherTest.isRoot(), "only root can give files to others");
         String script = """

@@ -265,7 +265,10 @@ class LauncherTest {
                 .isEqualTo("built\n");
     }
 
-    /** The source tree contains only the launcher, so "No such file" shows that the ownership check passed. */
+    /**
+     * The test's source tree has the launcher script but not the files that it loads. So the error "No such file" shows
+     * that the launcher got past its ownership check.
+     */
     @ParameterizedTest
     @CsvSource({"CI=true, No such file", "CI=, root does not run files that other users can modify"})
     void as_root_the_launcher_accepts_a_source_tree_of_any_owner_in_a_ci_container(

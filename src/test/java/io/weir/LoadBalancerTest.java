@@ -22,7 +22,7 @@ class LoadBalancerTest {
     private Path directory;
 
     @Test
-    void an_insecure_configuration_is_refused_before_any_pin_is_created() {
+    void an_insecure_configuration_is_refused_before_any_bpf_object_is_pinned() {
         Path pins = directory.resolve("pins");
         Desired open = ConfigFile.parse(
                 "{:proxies [] :settings {:pin-path \"" + pins

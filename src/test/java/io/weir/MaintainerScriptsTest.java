@@ -97,7 +97,7 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void an_upgrade_keeps_the_key_and_the_operators_own_settings_of_the_unit() throws Exception {
+    void an_upgrade_keeps_the_api_key_and_the_operators_systemd_drop_ins() throws Exception {
         Path key = Files.writeString(host.resolve("etc/weir/api-key"), "mine\n");
         Path own = host.resolve("run/systemd/system/weir.service.d/own.conf");
         Files.createDirectories(own.getParent());
@@ -105,15 +105,15 @@ class MaintainerScriptsTest {
         Files.createDirectories(host.resolve("sys/fs/bpf/weir/tables-0"));
         assertThat(run("postinst", Map.of("STATE", "active"), "configure", "0.1"))
                 .isZero();
-        assertThat(changes()).hasSize(2); // includes a restart with an extra capability to read the old BPF maps
+        assertThat(changes()).hasSize(2); // includes a restart with CAP_SYS_ADMIN, to read the old version's BPF maps
         assertThat(key).hasContent("mine");
         assertThat(own.getParent().toFile().list()).containsExactly("own.conf");
     }
 
     @ParameterizedTest
     @CsvSource({"'no proxy, so nothing is forwarded', false", "'web on eth0 192.0.2.80:80', true"})
-    void a_first_installation_leaves_a_running_data_path_alone_if_the_configuration_is_empty(
-            String served, boolean starts) throws Exception {
+    void a_first_installation_with_no_proxy_does_not_disturb_a_running_data_path(String served, boolean starts)
+            throws Exception {
         Files.createFile(host.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
         command("weir", "echo \"weir.edn is valid: $SERVED\"\n");
         assertThat(run("postinst", Map.of("STATE", "inactive", "SERVED", served), "configure"))
@@ -171,7 +171,8 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"active, true", "inactive, false"})
-    void an_aborted_package_removal_leaves_the_service_unchanged(String state, boolean starts) throws Exception {
+    void an_aborted_package_removal_starts_the_service_again_only_if_it_was_running(String state, boolean starts)
+            throws Exception {
         assertThat(run("prerm", Map.of("STATE", state, "WEIR", "1"), "remove")).isOne();
         assertThat(changes().contains("systemctl start weir.service")).isEqualTo(starts);
         assertThat(host.resolve("output")).content().contains("the package stays");

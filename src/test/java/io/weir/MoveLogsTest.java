@@ -8,7 +8,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the package's script that redirects the access log's default path to /var/log/weir. */
+/** Tests packaging/move-logs, which moves access logs to /var/log/weir and leaves a symlink at the old path. */
 class MoveLogsTest {
 
     @TempDir
@@ -32,7 +32,7 @@ class MoveLogsTest {
     }
 
     @Test
-    void moving_the_logs_overwrites_no_file_and_keeps_them_readable_at_the_old_path() throws Exception {
+    void moved_logs_overwrite_no_existing_file_and_stay_readable_at_the_old_path() throws Exception {
         Files.createDirectory(former);
         Files.writeString(former.resolve("access.log"), "today");
         Files.writeString(former.resolve("access.log.1"), "yesterday");

@@ -29,14 +29,14 @@ class ProgramApiTest {
     }
 
     @Test
-    void programs_cannot_reach_the_engine_itself() {
+    void the_public_api_does_not_expose_internal_packages() {
         assertThat(ProgramApi.lines())
                 .isNotEmpty()
                 .noneMatch(line -> line.matches(".*io\\.weir\\.(engine\\.[a-z]+|operations|dataplane|libbpf)\\..*"));
     }
 
     @Test
-    void subscribing_to_routes_is_refused_as_unsupported_in_the_default_implementation() {
+    void the_default_subscribe_routes_method_throws_an_unsupported_error() {
         Proxies earlier = (Proxies) Proxy.newProxyInstance(
                 Proxies.class.getClassLoader(), new Class<?>[] {Proxies.class}, InvocationHandler::invokeDefault);
 

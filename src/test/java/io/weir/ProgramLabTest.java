@@ -78,8 +78,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void a_second_node_on_the_same_pin_path_or_interfaces_fails_with_an_error_that_names_the_first_node()
-            throws Exception {
+    void a_second_node_on_the_same_pin_path_or_interfaces_fails_and_names_the_first_node() throws Exception {
         execute("ip -n " + NAMESPACE + " link add back type veth peer name behind");
         execute("ip -n " + NAMESPACE + " link set back up");
         execute("ip -n " + NAMESPACE + " link set behind up");
@@ -144,7 +143,7 @@ class ProgramLabTest {
      * on both, to stay isolated from the host.
      */
     @Test
-    void flags_on_the_command_line_can_replace_the_configuration_file() throws Exception {
+    void command_line_flags_can_be_used_instead_of_a_configuration_file() throws Exception {
         List<String> apart = List.of(
                 "nsenter",
                 "--net=/run/netns/" + NAMESPACE,
@@ -252,7 +251,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void three_capabilities_are_enough_to_run_and_to_resize_the_tables() throws Exception {
+    void capabilities_bpf_net_admin_and_perfmon_are_enough_to_run_and_to_resize_the_tables() throws Exception {
         for (int connections : new int[] {1000, 2000}) {
             try (Program program = Program.start(
                             List.of(

@@ -179,7 +179,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void setup_warns_about_the_imported_configuration_unless_the_host_joins_a_cluster() throws IOException {
+    void setup_warns_about_risks_of_an_imported_configuration_but_not_of_one_fetched_by_joining() throws IOException {
         services = with(
                 "risksOnHost",
                 arguments -> ((Desired) arguments[0])
@@ -275,7 +275,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void undo_restores_the_keepalived_file_and_starts_keepalived_last_even_if_a_command_fails() {
+    void undo_runs_all_its_steps_in_order_even_if_one_command_fails() {
         switchOver();
         List<String> commands = new ArrayList<>();
         CommandServices services = with("run", arguments -> {

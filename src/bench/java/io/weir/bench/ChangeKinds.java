@@ -49,7 +49,7 @@ final class ChangeKinds {
      * One kind of configuration change to measure.
      *
      * @param change applies the change, given the number of the iteration
-     * @param seen reads a value from the BPF maps. The change has taken effect when this value differs
+     * @param seen reads a value from the BPF maps. The benchmark waits until the change alters this value
      */
     record Kind<C>(String name, C change, Supplier<Object> seen) {}
 
@@ -142,7 +142,10 @@ final class ChangeKinds {
         return ConfigFile.parse("{:proxies " + edn + "}", "bench").proxies();
     }
 
-    /** Returns the large target list with its last address replaced. The seed varies that address and a weight. */
+    /**
+     * Returns the large target list with its last address replaced by 172.20.8.{@code seed}. The seed also sets the
+     * first target's weight.
+     */
     private static String otherTarget(int seed) {
         return LargeConfig.targets(seed).replace("172.20.4.200", "172.20.8." + seed);
     }

@@ -23,8 +23,8 @@ final class ClusterNodes implements Part {
     private static final Detection FASTER = new Detection(Duration.ofMillis(500), Duration.ofMillis(250), 3, 3);
 
     /**
-     * The number of ping intervals until a node is declared dead: two until it is pinged, one for the direct and
-     * indirect pings, and the suspicion time of a three-node cluster.
+     * The number of ping intervals until a failed node in a three-node cluster is declared dead. Up to 2 pass until the
+     * node is pinged, 1 passes for the direct and indirect pings, and 6 pass while the node is suspected.
      */
     private static final int INTERVALS_TO_DEATH = 2 + 1 + 3 * 2;
 

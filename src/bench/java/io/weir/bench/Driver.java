@@ -27,9 +27,9 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * The number of flows in a batch. All flows of a batch send their first packet, then their second, and so on. Large
-     * batches are better, because each batch has a fixed cost of milliseconds. However, too large a batch overflows the
-     * buckets of the flow table.
+     * The number of flows in a batch. All flows of a batch send their first packet, then their second, and so on. Each
+     * batch has a fixed overhead of some milliseconds, so large batches are more efficient. However, a batch that is
+     * too large overflows the buckets of the flow table.
      */
     private static final int TOGETHER = 2048;
 
@@ -80,7 +80,7 @@ final class Driver implements AutoCloseable {
         program.putInto(object.map("programs"), index);
     }
 
-    /** Makes {@link Pick#SEQUENCE} continue with the flow after the given flow number. */
+    /** Makes {@link Pick#SEQUENCE} resume at flow number {@code flow + 1}. */
     void goOnFrom(long flow) {
         plan.set("sequence", flow);
     }

@@ -23,7 +23,7 @@ final class Failover implements Part {
     private static final Duration WATCH = Duration.ofSeconds(6);
     private static final int NEW_EACH_SECOND = 50;
 
-    /** The failures to inject. After each, both nodes are running again and the VIPs have moved to the other node. */
+    /** The failures to inject. After each failure, both nodes run again and the former backup holds the VIPs. */
     private static final Map<Scenario, Blow> BLOWS = blows();
 
     private final FailoverOptions options;

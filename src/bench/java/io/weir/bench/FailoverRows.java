@@ -40,8 +40,8 @@ final class FailoverRows {
         }
 
         /**
-         * Returns an ECMP scenario, in which a SYN and its SYN-ACK can pass through different nodes. It has no
-         * performance goals.
+         * Returns an ECMP scenario, in which a SYN and its SYN-ACK can pass through different nodes. The scenario has
+         * no performance goals.
          */
         static Scene allWays(String words) {
             return new Scene(words, Double.NaN, Double.NaN);

@@ -31,7 +31,7 @@ record Frame(byte[] bytes, int addressAt, int portAt) {
         return tcp(net, false, net.target(), Addresses.TARGET_PORT, flags, sequence, acknowledgment);
     }
 
-    /** Builds a TCP segment from the first client to {@code other}, or in reverse if {@code toOther} is false. */
+    /** Builds a TCP segment from the client to the address {@code other}, or in reverse if {@code toOther} is false. */
     static Frame tcp(
             Addresses net,
             boolean toOther,
@@ -53,7 +53,7 @@ record Frame(byte[] bytes, int addressAt, int portAt) {
         return placed(frame, net, toOther, header);
     }
 
-    /** Builds a UDP datagram between the first client and {@code other}. Only IPv6 datagrams get a checksum. */
+    /** Builds a UDP datagram between the client and the address {@code other}. Only IPv6 datagrams get a checksum. */
     static Frame udp(Addresses net, boolean toOther, byte[] other, int otherPort, int bytes) {
         ByteBuffer frame = ByteBuffer.allocate(bytes);
         int header = header(frame, net, toOther, other, UDP);

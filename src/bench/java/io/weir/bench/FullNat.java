@@ -153,7 +153,10 @@ final class FullNat implements Part {
         return Http.row(name, "requests a second", results, Load.Result::perSecond);
     }
 
-    /** Starts Weir in full NAT mode. The name of the lane's network namespace is also used as the XDP mode. */
+    /**
+     * Starts Weir in full NAT mode. The lane (a test path through one network namespace) is named "native" or "tc".
+     * That name is also the value of {@code :xdp-mode}.
+     */
     private static WeirProcess weir(Site site, Site.Lane lane) {
         String proxy =
                 "{:name \"p%2$d\" :mode :full-nat :listen {:interfaces [\"client0\"] :address \"%1$s\" :port %2$d :protocols [:tcp]}"

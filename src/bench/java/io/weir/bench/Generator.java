@@ -17,7 +17,7 @@ final class Generator implements AutoCloseable {
 
     private static final int CHUNK = 1 << 14;
 
-    /** Limits a burst on a busy CPU: its wall-clock time may be at most this factor times its planned CPU time. */
+    /** A burst that gets too little CPU time ends when its wall-clock time is this many times its planned time. */
     private static final int TIMEOUT_FACTOR = 6;
 
     private final BenchObject object = BenchObject.load("generator", "generate", "sink", "redirect", "pass");

@@ -216,7 +216,7 @@ final class Http implements Part {
                 .noting(String.format(Locale.ROOT, "an XDP program that only passes adds %.1f µs", added(cpu, PASS))));
     }
 
-    /** Returns how much more CPU time a load balancer uses than plain routing does in the same round. */
+    /** Returns the CPU time that a load balancer adds to plain routing: the median of the differences per round. */
     private static double added(Row cpu, String contender) {
         return Math.max(
                 0,
@@ -247,8 +247,8 @@ final class Http implements Part {
     }
 
     /**
-     * Measures the throughput of one TCP stream, with offloads off and on. The XDP setups are skipped with offloads on,
-     * because a veth then passes packets to XDP without valid checksums.
+     * Measures the throughput of one TCP stream, first with NIC offloads off and then with offloads on. The second run
+     * skips the XDP setups, because with checksum offload a veth passes packets to XDP without valid checksums.
      */
     private static void bulk(Site site, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
         rows.accept(bulk(site, contenders, effort, "one stream, offloads off"));

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The kernel's memory for maps, in megabytes. */
+/** Measures the kernel memory that a BPF map uses, in megabytes. */
 final class KernelMemory {
 
     private static final String BYTES = "memlock:";

@@ -20,9 +20,7 @@ final class ManyConnections implements Part {
 
     private static final String WEIR = "weir";
 
-    /**
-     * The time limits below apply to this number of connections. With more connections, the limits grow in proportion.
-     */
+    /** The time limits below are for one million connections. They grow in proportion for more connections. */
     private static final int MILLION = 1_000_000;
 
     private static final Addresses OTHER_CLIENTS = new Addresses(

@@ -23,8 +23,8 @@ final class ManyTargets implements Part {
     private static final String SCRAPE = "curl -sf http://127.0.0.1:9090/metrics";
 
     /**
-     * The baseline for memory use. An earlier run measured it on a node with {@link #FEW} targets and a fixed heap of
-     * 128 MB.
+     * The goal for the resident memory of a node with {@link #FEW} targets. The value comes from an earlier measurement
+     * of such a node with a fixed heap of 128 MB.
      */
     private static final int FEW_MEGABYTES = 144;
 

@@ -22,7 +22,7 @@ final class Memory implements Part {
     /** How long the node runs its health checks before its memory is first measured. */
     private static final int WARM_SECONDS = 10;
 
-    /** The number of memory samples is this factor times {@link Effort#loadSeconds}. One sample is taken per second. */
+    /** Multiplied by {@link Effort#loadSeconds}, this gives the number of memory samples, which are 1 s apart. */
     private static final int LOOKS = 20;
 
     private static final String API = "http://127.0.0.1:8081/api/v1/";

@@ -20,8 +20,8 @@ final class Packets implements Part {
     private static final int OPENINGS = 10_000;
 
     /**
-     * The TCP translation of an SNI-routed flow. The target uses Linux's usual window scale of 7, so the data path must
-     * also rescale the window of each packet.
+     * The sequence offset and window scaling of an SNI-routed flow. The target uses Linux's usual window scale of 7,
+     * but Weir offered the client a scale of 8. So the data path must also rescale the window of each packet.
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
@@ -249,9 +249,9 @@ final class Packets implements Part {
     }
 
     static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
-        // The data path rewrites a flow's timestamp at most once a second. That write matters only with many flows,
-        // because each flow then gets few packets per second. In that case, age the flows so that the write is
-        // measured.
+        // The data path updates a flow's timestamp at most once a second. With few flows, almost no packet pays for
+        // this write. With many flows, each flow gets few packets per second, so many packets do. To measure the write
+        // in that case, backdate the timestamps first.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
     }
 

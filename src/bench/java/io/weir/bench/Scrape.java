@@ -17,9 +17,7 @@ final class Scrape implements Part {
     private static final int PROXIES = 100;
     private static final int TARGETS = 10 * PROXIES;
 
-    /**
-     * The number of connections per proxy. It is high enough that almost all ten targets of a proxy get a connection.
-     */
+    /** The number of connections per proxy. With this many, nearly all of a proxy's ten targets get one. */
     private static final int CONNECTIONS = 80;
 
     private static final int WARM = 20;
@@ -121,7 +119,7 @@ final class Scrape implements Part {
                         + CONNECTIONS + "]\"; done");
     }
 
-    /** The milliseconds of each scrape. */
+    /** Scrapes the metrics {@code times} times, and returns the duration of each scrape in milliseconds. */
     private static double[] scrape(Site site, Site.Lane lane, int times) {
         String pages = IntStream.range(0, times)
                 .mapToObj(i -> PAGE + " -o /dev/null -w '%{time_total}\\n'")

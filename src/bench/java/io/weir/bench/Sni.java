@@ -25,8 +25,8 @@ final class Sni implements Part {
     private static final int CONNECTIONS = 64;
 
     /**
-     * The factor by which this benchmark multiplies the usual number of rounds. It needs more rounds because the cost
-     * per handshake is smaller than the noise on a shared machine.
+     * This benchmark runs this many times the usual number of rounds. It needs more samples, because the cost per
+     * handshake is smaller than the measurement noise on a shared machine.
      */
     private static final int ROUNDS_FACTOR = 5;
 
@@ -128,7 +128,7 @@ final class Sni implements Part {
         for (Hook hook : Hook.values()) {
             double weir = added.median(hook.byName());
             double haproxy = added.median(HAPROXY);
-            // The added CPU time can only be negative because of noise. Do not count that as reaching the goal.
+            // A negative added CPU time is measurement noise. It would give a ratio below the goal, so skip the goal.
             added = weir > 0 && haproxy > 0
                     ? added.with(Goal.atMost(hook + " SNI / HAProxy", weir / haproxy, 0.4))
                     : added.noting(hook + ": too noisy to judge");

@@ -14,7 +14,10 @@ final class Sweep implements AutoCloseable {
 
     private static final int SLICES = 256;
 
-    /** The number of full table scans to average, so that the unfinished last scan hardly affects the result. */
+    /**
+     * The number of full table scans to average. The measured time includes part of one more scan, and averaging keeps
+     * that error small.
+     */
     private static final int ROUNDS = 8;
 
     private static final int MOST_RUNS = 100_000;

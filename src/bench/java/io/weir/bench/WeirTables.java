@@ -46,13 +46,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The data path with one listener and one target in each family. Its maps have the content that the node would write. */
+/**
+ * The BPF data path with one listener and one target per address family. The benchmark fills the maps itself, with the
+ * content that a running Weir node would write.
+ */
 final class WeirTables implements AutoCloseable {
 
     /** The size of the Maglev lookup table. Weir would choose this size for 1,000 targets. */
     private static final int SLOTS = 65537;
 
-    /** The ratio between a target group's offsets in two BPF maps: members offset = slots offset / this number. */
+    /** A target group's offset in the map {@code slots}, divided by this number, is its offset in {@code members}. */
     private static final int SLOTS_A_MEMBER = 16;
 
     /** The name of the single proxy in these tables. */
@@ -323,7 +326,8 @@ final class WeirTables implements AutoCloseable {
             }
             groups.writeLong(net.v4() ? 0 : 1, 0, (long) SLOTS << 32 | offset);
         }
-        // The member list is: 1 active target, 0 targets kept only for existing UDP flows, then the target's index.
+        // A group's entry in the map "members" has two counts, followed by the target indices. The counts are the
+        // targets that accept new connections (1), and the targets that only keep their UDP flows (0).
         try (MappedArray members = map(MapShape.MEMBERS).map()) {
             members.writeShorts(Math.ceilDiv(offset, SLOTS_A_MEMBER), (short) 1, (short) 0, (short) index);
         }

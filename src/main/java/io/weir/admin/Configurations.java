@@ -25,6 +25,6 @@ public interface Configurations {
      */
     Optional<List<Change>> toFile();
 
-    /** Creates an invitation for one new node, and returns the {@code weir setup} options with which it joins. */
+    /** Creates an invitation for one new node to join the cluster. Returns the options for {@code weir setup}. */
     String invite();
 }

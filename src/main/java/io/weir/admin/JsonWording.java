@@ -14,7 +14,7 @@ final class JsonWording {
     private static final Pattern MAP = Pattern.compile("\\{(:(?:[^{}]|\\{…})*)}");
     private static final Pattern FORM = Pattern.compile("\"[^\"]*\"|\\[[^\\]]*]|\\S+");
 
-    /** Matches a quoted string or an EDN keyword. Strings are matched only to skip them: they may quote user input. */
+    /** Matches an EDN keyword or a quoted string. Strings may hold user input, so keywords in them are left alone. */
     private static final Pattern KEYWORD = Pattern.compile("\"[^\"]*\"|(?<![\\w:]):([a-z][a-z0-9-]*)");
 
     private JsonWording() {}

@@ -29,17 +29,17 @@ import java.util.function.Supplier;
 /**
  * The parts of the node that the admin API can read or change.
  *
- * @param operations the Java API
+ * @param operations the node's Java API, which reads and changes proxies and targets
  * @param weights changes the weight of one target
  * @param connections the connections in the flow table
- * @param persistence the stored client-to-server entries
+ * @param persistence the session persistence table, which maps clients to targets
  * @param load the open connections and limits of targets
  * @param stats connection statistics
- * @param diagnosis failed connections, explanations and traces
+ * @param diagnosis troubleshooting tools: lists failed connections, explains decisions and traces packets
  * @param cluster the node's cluster
  * @param notices subscribes to changes of targets, VIPs and peers; its argument is the queue size
  * @param reload reloads the configuration; empty if the node has no configuration file
- * @param configurations revisions, and differences from the peers
+ * @param configurations the configuration's revision history, and how it differs from the peers' configurations
  * @param vips the node's role in each VRRP instance
  * @param bgp the announced VIPs and the BGP sessions
  * @param standby takes the node out of service
@@ -48,7 +48,7 @@ import java.util.function.Supplier;
  * @param outages the current problems
  * @param firstChecks a message while a starting node waits for its first health checks; otherwise empty
  * @param isOwn tests whether an address belongs to this host
- * @param refused counts denied requests
+ * @param refused counts the admin API requests that were denied
  * @param version Weir's version
  */
 public record ManagedNode(

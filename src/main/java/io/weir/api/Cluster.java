@@ -25,7 +25,7 @@ public interface Cluster {
         return status().behind();
     }
 
-    /** A node's display name: its configured ID, or else its host name. A duplicate host name is followed by the ID. */
+    /** A node's display name: its configured ID, or else its host name. The ID is appended to a shared host name. */
     default String nameOf(NodeId node) {
         return node.name();
     }

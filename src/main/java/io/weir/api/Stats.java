@@ -23,8 +23,8 @@ import java.util.function.Supplier;
 public interface Stats {
 
     /**
-     * Totals over the flow table. The packet and byte counts include closing connections, and bytes include IP headers.
-     * Both are zero unless statistics are enabled.
+     * Totals over the flow table. The packet and byte counts are zero unless statistics are enabled. They include the
+     * traffic of closing connections. Byte counts include IP headers.
      *
      * @param totalConnections the number of open connections
      * @param totalPacketsForward the packets from clients to targets

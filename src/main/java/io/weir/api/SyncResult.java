@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  */
 public record SyncResult(Set<NodeId> agreed, Set<NodeId> behind, Set<NodeId> gone) {
 
-    /** The timeout of a synchronization, which is enough for a million connections. */
+    /** The timeout for synchronizing with the peers. It is long enough to transfer a million connections. */
     public static final Duration PATIENCE = Duration.ofSeconds(20);
 
     public SyncResult {

@@ -26,7 +26,7 @@ public final class CommandFailure extends RuntimeException {
         this(exitCode, problems, problems);
     }
 
-    /** @param ranked the same problems, with the most useful one first */
+    /** @param ranked the messages of {@code problems}, reordered so that the most useful one is first */
     CommandFailure(int exitCode, List<String> problems, List<String> ranked) {
         super(String.join("; ", problems));
         this.exitCode = exitCode;

@@ -57,8 +57,8 @@ public interface CommandServices {
     Configuration loadForStart(Path file);
 
     /**
-     * Like {@link #load}, but returns the configuration that the node would run, which may be a stored revision instead
-     * of the file. This is slower, because it also checks that the configuration fits into the data path.
+     * Like {@link #load}, but returns the configuration that the node would run. That may be a stored revision instead
+     * of the file. This method is slower, because it also checks that the configuration fits into the data path.
      */
     Configuration check(Path file);
 
@@ -68,7 +68,7 @@ public interface CommandServices {
     /** Whether a node with these settings would start from a stored configuration revision instead of its file. */
     boolean hasStoredRevision(Settings settings);
 
-    /** Returns the configuration that the node runs: the stored revision if revisions are enabled, else the file's. */
+    /** Returns the stored revision if configuration revisions are enabled. Otherwise returns {@code own}. */
     Desired served(Desired own, Path file);
 
     /**
@@ -81,8 +81,8 @@ public interface CommandServices {
     Optional<NodeLocation> locateDespiteErrors(Path file);
 
     /**
-     * Returns the problems that would prevent the next start of the systemd service, one line each. Returns an empty
-     * list unless the service uses this configuration file.
+     * Returns the problems that would prevent the next start of Weir's systemd service, one line each. Returns an empty
+     * list if the service does not use this configuration file.
      */
     List<String> stopsService(Path file, Desired desired);
 

@@ -11,9 +11,9 @@ import java.util.TreeMap;
  * The status as read directly from the pinned BPF maps, with the same field names as in the admin API.
  *
  * @param interfaces the interfaces that the data path is attached to
- * @param elsewhere if the data path is attached in another network namespace, a message that explains how to enter it
- * @param hellos the outcomes of TLS hellos, without zero counts
- * @param verdicts the counts of packets that were not simply forwarded, without zero counts
+ * @param elsewhere instructions for entering the data path's network namespace, if it differs from the current one
+ * @param hellos the number of TLS ClientHellos for each outcome; zero counts are omitted
+ * @param verdicts the number of packets that were not forwarded normally, by reason; zero counts are omitted
  * @param lostFlows always 0; kept for programs that read the field
  * @param obstacles host settings that stop traffic, and how to correct them
  */
@@ -53,8 +53,8 @@ public record StatusView(
     }
 
     /**
-     * The counters of one target. They start at zero when the target is added. If a target is removed and added again,
-     * they restart only if all its connections had ended in between.
+     * The counters of one target. They start at zero when the target is added. A target that is removed and added again
+     * keeps its counters if it still has open connections.
      *
      * @param targetId the address and port, as in {@code 10.0.0.1:8080}
      * @param opened the total number of connections
@@ -68,7 +68,7 @@ public record StatusView(
     public record VerdictView(String verdict, String reason, long packets) {}
 
     /**
-     * @param listeners the proxy's listening addresses, which identify it because the BPF maps hold no proxy names
+     * @param listeners the proxy's listening addresses, shown in place of its name, which the BPF maps do not store
      * @param targets each target's share of new connections, in percent
      */
     public record SniRouteView(List<String> listeners, String sniHostname, SortedMap<String, Double> targets) {}

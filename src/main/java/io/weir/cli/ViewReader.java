@@ -52,7 +52,7 @@ public final class ViewReader {
         return array.valueStream().map(object -> read(object, view)).toList();
     }
 
-    /** Filters a JSON array. The elements stay JSON, so that {@code --json} also prints fields that newer nodes add. */
+    /** Filters a JSON array. Returns the original JSON elements, so that {@code --json} also prints unknown fields. */
     public static <T extends Record> JsonNode filter(JsonNode array, Class<T> view, Predicate<T> wanted) {
         return JsonNodeFactory.instance
                 .arrayNode()

@@ -77,7 +77,7 @@ final class AllowlistInput implements ObjectInput {
         return object;
     }
 
-    /** Reads an int. Outside membership records, every int is an element count and must fit the remaining bytes. */
+    /** Reads an int. Except in a membership record, it is an element count and must not exceed the bytes left. */
     @Override
     public int readInt() throws IOException {
         int number = in.readInt();

@@ -55,7 +55,7 @@ public final class ConfigLinks {
                         .orElse(false);
     }
 
-    /** Creates a one-time token with which a new node can fetch the given welcome message. */
+    /** Creates a one-time token with which a joining node can fetch {@code welcome}: the keyring and configuration. */
     public String invite(byte[] welcome) {
         return links.invitations().offer(welcome);
     }

@@ -31,7 +31,7 @@ import reactor.core.publisher.Sinks;
  */
 final class LinkTransport implements Transport {
 
-    /** A dummy seed address for scalecube. Member tables sent to this address are redirected to unreachable peers. */
+    /** A fake seed address. When scalecube sends its member list there, the list goes to unreachable peers instead. */
     static final String MISSING = "missing:1";
 
     /** The limit for queued messages, far above normal load. Excess messages are dropped like lost packets. */
@@ -52,7 +52,7 @@ final class LinkTransport implements Transport {
     private volatile boolean stopped;
 
     /**
-     * @param resolver maps an alias of a member, such as a VIP, to the member's advertised address
+     * @param resolver maps another address of a member, such as a VIP, to the address that the member advertises
      * @param missing returns the next few unreachable peers to contact
      */
     LinkTransport(

@@ -215,7 +215,7 @@ public final class Membership implements AutoCloseable {
         flows.share(exchange);
     }
 
-    /** Changes the keys and security requirements of all links. Frames queued for compliant peers are not lost. */
+    /** Changes all links' keys and security requirements. Queued frames are kept if their peer meets the new ones. */
     public void use(Keyring keyring, Cluster settings) {
         links.use(security(keyring, settings));
     }
@@ -236,7 +236,7 @@ public final class Membership implements AutoCloseable {
     /** Removes a node that died or left from the member list. Returns false if the node is alive or unknown. */
     public boolean forget(NodeId node) {
         Optional<PeerAddress> gone = peers.forget(node);
-        // Keep contacting the removed node's address if a replacement node now uses that address.
+        // Stop contacting the removed node's address, unless another member now uses it.
         gone.filter(own -> !peers.isPresent(own)).ifPresent(search::forget);
         gone.ifPresent(own -> LOG.info("cluster: {} at {} is forgotten", nameOf(node), own));
         return gone.isPresent();
@@ -265,7 +265,7 @@ public final class Membership implements AutoCloseable {
         return search.next(present().size() > 1, links);
     }
 
-    /** Explains why no seed answers, once this node has had no peer for {@code :push-pull-interval-ms}. */
+    /** Returns why the seed nodes are unreachable, after {@code :push-pull-interval-ms} without any peer. */
     public Optional<String> alone() {
         return search.alone(links);
     }
@@ -303,7 +303,7 @@ public final class Membership implements AutoCloseable {
         flows.close();
     }
 
-    /** Returns the address of an older node with the same name. If there is one, this node must restart to join. */
+    /** Returns the address of an older node that has this node's name. This node then cannot join until restarted. */
     public Optional<PeerAddress> olderNamesake() {
         return clash.older();
     }
@@ -337,7 +337,7 @@ public final class Membership implements AutoCloseable {
             }
         }
 
-        /** If two processes use one node name, only the name's owner may send data, because data is stored by name. */
+        /** Refuses data from a process whose node name another live node uses, because data is stored by node name. */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {
             return kind == LinkKind.CONTROL || !peers.isTaken(peer.node(), peer.boot(), peer.address());

@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The classes that messages between nodes may contain. A message identifies each class by its number in this list, also
- * for the nested fields of scalecube's objects. A message can therefore never make a node load a class by name.
+ * The list of classes that messages between nodes may contain. A message identifies each class by its position in the
+ * list, even inside objects of the scalecube membership library. So no message can make a node load a class by name.
  */
 final class MessageAllowlist {
 
@@ -155,14 +155,14 @@ final class MessageAllowlist {
         return type == Message.class || type == PING_DATA && nth >= 2;
     }
 
-    /** Whether every int that this class serializes is an element count, and can be checked as such. */
+    /** Whether every int in the serialized form of {@code type} is an element count, which the reader validates. */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;
     }
 
     /**
      * Checks that a message's type name (qualifier) matches the class of its content, and that this type may appear in
-     * the enclosing object. A mismatch would crash scalecube's thread.
+     * the enclosing object. A mismatch would crash a thread of scalecube, the cluster membership library.
      */
     static void requireValid(Message message, Class<?> enclosing) {
         String name = String.valueOf(message.qualifier());

@@ -45,7 +45,7 @@ final class MissingPeers {
                 .toList();
     }
 
-    /** Forgets the addresses of a removed peer. Seed addresses are still contacted, to find a replacement node. */
+    /** Forgets a removed peer's addresses. Its seed addresses are still contacted, in case a new node uses them. */
     synchronized void forget(Predicate<PeerAddress> isOfPeer) {
         met.removeIf(isOfPeer);
         seeds.stream().filter(isOfPeer).forEach(forgottenSeeds::add);

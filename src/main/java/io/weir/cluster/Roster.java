@@ -34,14 +34,12 @@ import java.util.concurrent.TimeUnit;
  * ALIVE, SUSPECT       leaves                        LEFT       Left
  * ALIVE, SUSPECT       removed                       DEAD       Died
  * ALIVE, SUSPECT       added, same address           ALIVE      Restarted: the earlier process is gone
- * ALIVE, SUSPECT       added, other address          unchanged  NameTaken: the later node waits until this one is gone
- * ALIVE, SUSPECT       removed, after a handshake
- *                      with a later process at the
- *                      same address                  unchanged  none: the later process will be added
- *                      … but it is not added in time DEAD       Died
+ * ALIVE, SUSPECT       added, other address          unchanged  NameTaken: the new node waits until the name is free
+ * ALIVE, SUSPECT       removed during a restart      unchanged  none, until the new process is added
+ * ALIVE, SUSPECT       restart times out             DEAD       Died
  * </pre>
  *
- * All other events are ignored.
+ * All other events are ignored. A restart is detected when a new process at the peer's address completes a handshake.
  */
 final class Roster {
 
@@ -83,7 +81,7 @@ final class Roster {
 
     List<MembershipEvent> added(NodeId node, UUID boot, PeerAddress address, long now) {
         if (node.equals(self)) {
-            return List.of(); // the handshake detects another node that uses this node's name
+            return List.of(); // if another node uses this node's name, the handshake detects the conflict
         }
         Instance next = new Instance(node, boot, address, now);
         Instance holder = holders.get(node);
@@ -233,8 +231,8 @@ final class Roster {
     }
 
     /**
-     * Decides whether the right node answered at a dialed address. If the address belongs to a member, only that member
-     * or a node that advertises the address may answer. At any other address, such as a VIP, any node may answer.
+     * Decides whether the right node answered at a dialed address. A node is always right at the address that it
+     * advertises or is known by. It is wrong at another member's address. Any node may answer elsewhere, as at a VIP.
      *
      * @param own the address that the answering node advertises
      */

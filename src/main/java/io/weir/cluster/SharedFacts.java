@@ -227,7 +227,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** Sets the predicate that says whether some of a peer's replicated flows still wait to be taken over. */
+    /** Sets the predicate that says whether this node has replicas of a peer's flows that still await a takeover. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }

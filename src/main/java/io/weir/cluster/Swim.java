@@ -27,14 +27,14 @@ import org.slf4j.LoggerFactory;
  * :ping-interval-ms    interval of the failure detector
  * :ping-timeout-ms     timeout of one ping; if it equals the interval, there are no indirect pings
  * :ping-req-count      number of nodes that are asked for an indirect ping
- * :suspicion-mult      a suspected node is dead after this many ping intervals, times the bit length of the cluster
- *                      size (2 bits for 2 and 3 nodes, 3 for 4 to 7)
- * :gossip-interval-ms  interval of gossip rounds; a message is repeated in 3 rounds per bit of the cluster size
+ * :suspicion-mult      a suspected node is declared dead after (this value * L) ping intervals, where L is
+ *                      ceil(log2(nodes + 1)): 2 for 2 or 3 nodes, 3 for 4 to 7 nodes
+ * :gossip-interval-ms  interval of gossip rounds; a message is repeated for 3 * L rounds
  * :gossip-fanout       number of nodes that receive a message in each round
  * </pre>
  *
- * <p>The small member table is sent to one node every second, so that joining and returning nodes are found quickly.
- * {@code :push-pull-interval-ms} does not change this interval. That setting applies to shared target state.
+ * <p>Every second, each node sends its small member list to one peer, so that joining and returning nodes are found
+ * quickly. This interval is fixed: {@code :push-pull-interval-ms} applies only to the exchange of target state.
  */
 final class Swim implements AutoCloseable {
 
@@ -121,7 +121,7 @@ final class Swim implements AutoCloseable {
         }
     }
 
-    /** Formats the host name for an error message, because UnknownHostException does not provide the name. */
+    /** Returns ", hostname," or "" for an error message. UnknownHostException does not provide the name. */
     private static String ownName() {
         return NodeNames.ofThisHost().map(name -> ", " + name + ",").orElse("");
     }

@@ -102,8 +102,8 @@ public final class Changes {
         if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> current) {
             both(old, current).forEach(key -> compare(Paths.key(path, key), old.get(key), current.get(key)));
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // If a whole list of SNI routes is added or removed, report each route, because a single line would be
-            // truncated. A list of source routes remains one change, because API clients rely on its path.
+            // Report each SNI route of an added or removed list separately. As one change, the list would be truncated
+            // in the output. A list of source routes stays one change, because API clients expect the list's path.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (before instanceof List<?> earlier
                 && after instanceof List<?> later
@@ -165,8 +165,8 @@ public final class Changes {
     }
 
     /**
-     * Returns false for an admin API or cluster setting if that feature is disabled in both configurations. Changing
-     * such a setting needs no restart.
+     * Whether a setting has any effect. Admin API and cluster settings have none if their feature is disabled in both
+     * the old and the new configuration. Changing them then needs no restart.
      */
     private boolean isInEffect(String path) {
         return (hasAdmin || !path.startsWith(ADMIN + ".")) && (hasCluster || !path.startsWith(CLUSTER + "."));

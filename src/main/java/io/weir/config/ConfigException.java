@@ -12,7 +12,7 @@ public final class ConfigException extends RuntimeException {
     private final transient List<ConfigFinding> findings;
     private final String fileName;
 
-    /** {@code errors} must not be empty. Each is prefixed with {@code fileName}, which is empty if there is no file. */
+    /** Each error's message is prefixed with {@code fileName}, unless that is empty. Needs at least one error. */
     public ConfigException(String fileName, List<ConfigError> errors) {
         this(
                 errors.stream()

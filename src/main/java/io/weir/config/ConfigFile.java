@@ -135,7 +135,7 @@ public final class ConfigFile {
         Edn document = document(text, fileName, Heap.MAX_VALUES);
         try {
             return read(document, fileName);
-        } catch (ConfigException invalid) { // some JSON, such as {"a":null}, is also valid EDN syntax
+        } catch (ConfigException invalid) { // the text may be JSON: {"a":null}, for example, also parses as EDN
             throw OtherFormat.in(text)
                     .or(() -> Lines.openString(document).map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
                     .map(error -> ConfigException.of(fileName, List.of(error)))

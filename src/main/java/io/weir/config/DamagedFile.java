@@ -32,7 +32,7 @@ public final class DamagedFile {
     /** Returns the valid values of {@code :pin-path} and {@code :admin-api}; empty if the file is unreadable. */
     public static Optional<NodeLocation> location(Path file) {
         if (!Files.isRegularFile(file)) {
-            return Optional.empty(); // the caller has already read the file, and a pipe cannot be read twice
+            return Optional.empty(); // it may be a pipe, whose content the caller has already consumed
         }
         try (InputStream stream = Files.newInputStream(file)) {
             return Optional.of(location(SavedText.decodeLeniently(stream.readNBytes(ConfigFile.MAX_BYTES))));

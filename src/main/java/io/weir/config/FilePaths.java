@@ -23,8 +23,8 @@ public final class FilePaths {
     private FilePaths() {}
 
     /**
-     * Returns an error for each file path or command that {@code wanted} changes. Resetting a value to its default is
-     * allowed.
+     * Returns an error for each setting in which {@code wanted} names a different file or command than {@code running}.
+     * Going back to the default value is not an error.
      */
     public static Map<String, String> moved(Desired running, Desired wanted) {
         Map<String, Path> present = of(running.settings());

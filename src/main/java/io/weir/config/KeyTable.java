@@ -20,9 +20,7 @@ import java.util.stream.Stream;
 /** Generates the manual's tables from the key declarations: the meaning, default and range of each key. */
 public final class KeyTable {
 
-    /**
-     * The maps that get their own table in the manual, by heading. Other nested maps appear in their parent's table.
-     */
+    /** The configuration maps that have their own table, by heading. Other maps appear in their parent's table. */
     private static final Map<String, Structure<?>> TABLES = tables();
 
     private KeyTable() {}

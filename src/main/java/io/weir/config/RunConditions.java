@@ -52,8 +52,8 @@ public final class RunConditions {
     }
 
     /**
-     * Refuses a cluster that has neither a keyring nor {@code :insecure}. This is checked here and not in the parser,
-     * because published example files have neither key and must still parse.
+     * Refuses a cluster that has neither a keyring nor {@code :insecure}. The parser cannot make this check, because it
+     * must still accept published example files that have neither setting.
      */
     private static void requireKeyring(Cluster cluster, Lines lines, ConfigFindings findings) {
         boolean open = cluster.keyringFile().isEmpty() && !cluster.insecure();

@@ -83,9 +83,9 @@ public final class SharedText {
     }
 
     /**
-     * Parses the cluster-wide part of a configuration, and combines it with this node's local settings. The content of
-     * each :allow or :deny file is taken from the copy embedded in the text, or else from {@code known} (the files
-     * already loaded), or else from disk.
+     * Parses the cluster-wide part of a configuration, and combines it with this node's local settings. Each :allow or
+     * :deny file is read from the first of these that has it: a copy embedded in the text, {@code known} (the files
+     * already loaded), the disk.
      *
      * @param own this node's settings; the text may repeat a local setting, but not change it
      * @param lists the only directory from which the text may load prefix files, since it comes from a remote sender
@@ -126,7 +126,7 @@ public final class SharedText {
                 .orElseGet(() -> PrefixFiles.read(file));
     }
 
-    /** Whether a file is inside {@code lists}, the only directory that a remote configuration may refer to. */
+    /** Whether a file is in the directory {@code lists}. A remote configuration may name only such files. */
     public static boolean mayRead(String file, Optional<Path> lists) {
         return !file.contains("..")
                 && lists.filter(directory -> file.startsWith(directory + "/")).isPresent();

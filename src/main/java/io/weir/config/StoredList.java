@@ -30,12 +30,13 @@ import java.util.stream.Stream;
  *
  * <pre>;; weir-list 1 FILE NODE TIME CHECKSUM DATA</pre>
  *
- * The line is an EDN comment, so older versions store and replicate it, and preserve it when they edit the text. FILE and NODE
- * are URL-encoded.
+ * FILE and NODE are URL-encoded. The line is an EDN comment, so older versions of Weir keep it when they store,
+ * replicate or edit the text.
  *
  * @param node the node that read the file; empty if unknown
  * @param readAt when the file was read, in milliseconds since 1970; 0 if unknown
- * @param data the prefixes in Base64, each as a length byte (plus 33 for IPv6) and the significant address bytes
+ * @param data the prefixes in Base64. Each prefix is one byte with its length (IPv6: length + 33), followed by the
+ *     significant bytes of its address
  */
 public record StoredList(Path file, String node, long readAt, long checksum, String data) {
 

@@ -55,7 +55,7 @@ final class HostSetup {
         refresh();
     }
 
-    /** Stops XDP redirects before detaching. Many drivers accept redirected frames only while they run XDP. */
+    /** Stops XDP redirects to an interface before it is detached. Many drivers accept them only while running XDP. */
     void detach(String name) {
         stopRedirects(name);
         log(sysctls.closeLocalnet(Optional.of(name)));
@@ -69,7 +69,7 @@ final class HostSetup {
         settingsTable.raiseGeneration();
     }
 
-    /** Rereads the interfaces and invalidates cached next hops. Attaching XDP can change what a NIC supports. */
+    /** Rereads the interfaces, as attaching XDP can change a NIC's features. Also invalidates cached next hops. */
     void refresh() {
         tables.refresh(attachments.names(), attachments.withXdp());
         settingsTable.raiseGeneration();
@@ -86,7 +86,7 @@ final class HostSetup {
         return !forwarded && forwards();
     }
 
-    /** Records a target. Returns true for the first IPv6 or loopback target, which needs {@link #prepareAll}. */
+    /** Records a target. Returns true if {@link #prepareAll} must now run: for the first IPv6 or loopback target. */
     boolean note(Endpoint target) {
         boolean ipv6 = target.address().family() == IpAddress.Family.V6;
         boolean loopback = !ipv6 && target.address().isLoopback();
@@ -109,7 +109,7 @@ final class HostSetup {
         return List.copyOf(changes);
     }
 
-    /** IP forwarding is needed unless all listeners so far use full NAT or direct server return. */
+    /** Whether IP forwarding is needed: true if any listener so far uses plain NAT, or if there is no listener yet. */
     private boolean forwards() {
         return hasNatListener || !hasOtherListener;
     }
@@ -135,7 +135,10 @@ final class HostSetup {
         }
     }
 
-    /** Sets route_localnet. Attach the data path first, because it blocks outside packets to 127.0.0.0/8. */
+    /**
+     * Sets route_localnet, which lets packets from outside reach 127.0.0.0/8. Attach the data path first, because the
+     * data path drops such packets.
+     */
     private void openLocalnet(String name) {
         if (needsLocalnet()) {
             log(sysctls.routeLocalnet(name));

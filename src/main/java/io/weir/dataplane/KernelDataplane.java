@@ -218,7 +218,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return delayedBindingRefusal;
     }
 
-    /** Invalidates cached next hops. When no Weir process runs, the data path renews them once a second. */
+    /** Invalidates cached next hops. While no Weir process runs, the data path refreshes them every second instead. */
     @Override
     public void networkChanged() {
         KernelErrors.run(() -> {
@@ -235,12 +235,12 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(sourceNat::reviewPorts);
     }
 
-    /** Stores the MAC addresses of remote servers, for each VIP that also has a server on this host. Thread-safe. */
+    /** Stores the MACs of a VIP's servers on other hosts. Only for VIPs with a server on this host. Thread-safe. */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects.map(MapShape.SERVER_MACS), macs));
     }
 
-    /** Restricts this node to one of {@code shares} partitions of the source ports, counted from 0. Thread-safe. */
+    /** Splits the source NAT ports into {@code shares} parts and uses part {@code share} (from 0). Thread-safe. */
     public void shareSourcePorts(int share, int shares) {
         tables.settings().writePortShare(share, shares);
     }
@@ -253,8 +253,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     @Override
     public long flowsOn(int target) {
         return KernelErrors.translate(() -> {
-            // Use the larger counter: active() omits connections that are idle past their timeout, and open() omits
-            // closing connections.
+            // Neither counter covers all connections, so use the larger one. active() omits connections that are idle
+            // past their timeout, and open() omits closing connections.
             long own = halfOpen.on(target)
                     + Math.max(counters.active(target), counters.target(target).open());
             // A flow replicated from a peer (a shadow) also counts, because this node may take it over.

@@ -123,9 +123,9 @@ final class SourceNat {
     }
 
     /**
-     * Handles a change of interfaces, addresses or routes. If the host has lost a source address, the UDP flows that
-     * use the address are deleted, because their clients would keep them alive forever. TCP connections are kept, as
-     * the kernel keeps its own, because the address may come back.
+     * Handles a change of interfaces, addresses or routes. If the host has lost a NAT source address, the UDP flows
+     * that use it are deleted. Otherwise their clients' datagrams would keep the broken flows alive forever. TCP
+     * connections are kept, because the address may come back. The kernel treats its own TCP connections the same way.
      */
     synchronized void networkChanged(TrackedFlows flows) {
         if (!isStarted) {

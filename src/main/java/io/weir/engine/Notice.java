@@ -32,7 +32,7 @@ public sealed interface Notice {
     /**
      * keepalived reported a new role of a VRRP instance on this node.
      *
-     * @param why the previous role; empty if it was unknown
+     * @param why the previous role as text, such as "was backup"; empty if that role was unknown
      */
     record VipNotice(String instance, VipRole role, String why) implements Notice {}
 

@@ -35,7 +35,7 @@ public final class Scheduler implements AutoCloseable {
 
     private final List<Job> jobs = new ArrayList<>();
 
-    /** Runs a task now, and again {@code delay} after each run. The task is never interrupted, so file I/O is safe. */
+    /** Runs a task now, and {@code delay} after each run. Never interrupts it, as that closes file channels. */
     public Scheduler every(String name, Duration delay, Runnable task) {
         return add(name, delay, task::run, false);
     }

@@ -144,7 +144,7 @@ public record Snapshot(
         OPERATOR
     }
 
-    /** Whether the list has the same proxy instances as this snapshot, as it does if only counters have changed. */
+    /** Whether the list has the same ProxyStatus instances as this snapshot. True if only counters have changed. */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
         if (proxies.size() != others.size()) {
             return false;

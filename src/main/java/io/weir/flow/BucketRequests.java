@@ -16,12 +16,12 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The hash buckets with duplicate flows, which both this node and the peer forward. A node gives up its duplicate
-     * after two idle seconds, so the retry interval is slightly longer than that.
+     * The hash buckets with duplicates: flows that both this node and the peer forward. A node gives up its duplicate
+     * once it has been idle for 2 s, so the retry waits slightly longer.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
-    /** This node's hash buckets for duplicate flows. They differ from the peer's, as each node has its own hash. */
+    /** The local hash buckets of the flows in {@link #contested}. Each node has its own hash, so the buckets differ. */
     private BitSet contestedHere = new BitSet();
 
     /**
@@ -85,7 +85,7 @@ final class BucketRequests {
         refused.add(fingerprint, now);
     }
 
-    /** Records that both nodes forward a flow. {@code ownBucket} is the flow's hash bucket on this node. */
+    /** Records a flow that both this node and the peer forward. {@code ownBucket} is its hash bucket on this node. */
     void contested(long fingerprint, int ownBucket, long now) {
         contested.add(fingerprint, now);
         contestedHere.set(ownBucket);
@@ -121,7 +121,7 @@ final class BucketRequests {
         return due;
     }
 
-    /** If a retry is due, returns and clears this node's hash buckets with flows that both nodes forward. */
+    /** If a retry is due, returns and forgets the local hash buckets with flows that the peer also forwards. */
     BitSet settle(long now) {
         BitSet buckets = new BitSet();
         if (contested.isDue(now)) {

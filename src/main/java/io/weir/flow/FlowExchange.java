@@ -98,8 +98,8 @@ final class FlowExchange {
     }
 
     /**
-     * Sends a flow's new FIN and RST flags to the peers. Nothing is sent if another CPU has already reported the flow
-     * as closed, because the update would recreate the flow on the peers.
+     * Sends a flow's new FIN and RST flags to the peers. Events from different CPUs can arrive out of order, so the
+     * flow may already have been reported as closed. Then nothing is sent, or the peers would recreate the flow.
      */
     void closeFlagsChanged(FlowRecord flow, long at, long now) {
         if (carried.flows().containsAsIs(carried.flows().of(flow))) {
@@ -121,8 +121,8 @@ final class FlowExchange {
     }
 
     /**
-     * Handles a flow that reuses the addresses and ports of an earlier flow. An older peer that cannot decode the new
-     * flow would keep the earlier one, so this method sends such a peer a close event.
+     * Handles a flow that reuses the addresses and ports of an earlier flow. A peer with an older version of Weir may
+     * not support the new flow's kind, and would keep the earlier flow. This method sends that peer a close event.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && carried.contains(flow)) {
@@ -238,9 +238,9 @@ final class FlowExchange {
     }
 
     /**
-     * Probes idle connections after a link to a peer was down, because some may have been closed through that peer in
-     * the meantime. The probes wait until the peer has acknowledged all flows, because the replies go to the peer if it
-     * has the VIP. If the peer lacked the flow, it would forward the reply without NAT, and the client would reset.
+     * Probes idle connections after a peer reconnects, because their FIN or RST may have gone through that peer. The
+     * probes wait until the peer has acknowledged all flows. The reason: if the peer has the VIP, it gets the probes'
+     * replies. Without the flow, it would forward a reply without NAT, and the client would send an RST.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer -> Optional.ofNullable(outgoing.get(peer))
@@ -272,7 +272,7 @@ final class FlowExchange {
         sync = Optional.empty();
     }
 
-    /** Starts or continues a scan of the flow table. A routine scan is restarted if a peer has requested flows. */
+    /** Starts or continues a scan of the flow table. A scan that a peer requests replaces a periodic scan. */
     private void sync(long now) {
         if (sync.map(TableSync::hasNoPeers).orElse(true)
                 && now - syncEnded >= SYNC_PAUSE_NANOS
@@ -330,7 +330,7 @@ final class FlowExchange {
                 .orElseGet(own::count); // until a peer has been sent all flows, count all as unprotected
     }
 
-    /** Counts this node's flows that the peer's version is too old to store. Empty during the initial sync. */
+    /** Counts this node's flows that the peer cannot store because it runs an older Weir. Empty until synced. */
     Optional<Long> unheld(NodeId peer) {
         return Optional.ofNullable(outgoing.get(peer))
                 .filter(OutgoingStream::hasSentAll)

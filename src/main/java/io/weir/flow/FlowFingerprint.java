@@ -10,9 +10,9 @@ import java.util.Arrays;
  * Computes a flow's fingerprint, a 64-bit hash that two nodes use to compare their flows. The hash is keyed with a
  * shared secret, so that clients cannot choose addresses and ports that collide.
  *
- * <p>The top 45 bits identify the flow by protocol, client and VIP, and the top ten of them select a hash bucket. The
- * next 18 bits hash the target and the forwarding details. They also depend on the top bits, so that a bucket's
- * checksum changes when two flows swap targets. The lowest bit is zero, and callers may use it.
+ * <p>The top 45 bits hash the protocol, client and VIP. They identify the flow, and the top ten select its bucket. The
+ * next 18 bits hash the target, the forwarding details and the top 45 bits. Without that last input, two flows could
+ * swap targets without changing their bucket's checksum. The lowest bit is zero, and callers may use it.
  *
  * <p>With a million flows, the chance that any two have the same top 45 bits is 1 in 64. Those two flows are then
  * replicated as one.
@@ -21,7 +21,7 @@ final class FlowFingerprint {
 
     static final int BUCKETS = 1024;
 
-    /** The number of low bits in a flow's hash that cover its target and options. The other bits identify it. */
+    /** The number of low bits in a flow's hash that do not identify the flow. They hash its target and options. */
     private static final int REST_BITS = 19;
 
     private static final long REST = (1 << REST_BITS) - 1;
@@ -42,8 +42,8 @@ final class FlowFingerprint {
     }
 
     /**
-     * Returns the hash input for a spliced TCP flow's sequence offset and window scales, shifted to leave space for the
-     * port. Other flows get zero, so that their hash is the same as in older versions.
+     * Returns the hash input for the sequence offset and window scales of a spliced (SNI-routed) flow. The low 16 bits
+     * stay free for the target's port. Returns 0 for other flows, so that they hash as in older versions.
      */
     private static long splice(FlowRecord flow) {
         return flow.splice()
@@ -51,7 +51,7 @@ final class FlowFingerprint {
                 .orElse(0L);
     }
 
-    /** Returns the hash input for source NAT or direct return. Other flows get zero, to match older versions. */
+    /** Returns the hash input for source NAT or DSR. It is 0 for plain NAT, so that older versions hash the same. */
     private static long mode(FlowRecord flow) {
         if (flow.directReturn().isPresent()) {
             DirectReturn way = flow.directReturn().get();

@@ -10,11 +10,11 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * A set of flow hashes that maintains a count and an XOR checksum for each hash bucket. Only sets with the same hash
- * secret can be compared. A large set uses 11 to 22 bytes of off-heap memory per flow, which {@link #clear} frees.
+ * A set of flow hashes that maintains a count and an XOR checksum for each hash bucket. Two sets can be compared only
+ * if they use the same hash key ({@code secret}). A large set uses 11 to 22 bytes of off-heap memory per flow, which
+ * {@link #clear} frees.
  *
- * <p>Stale flows are removed by mark and sweep: {@link #sweep} removes the flows that have not been added again since
- * the last call of {@link #begin}.
+ * <p>To remove stale flows, call {@link #begin}, add all current flows again, and then call {@link #sweep}.
  */
 final class FlowFingerprintSet {
 
@@ -43,7 +43,7 @@ final class FlowFingerprintSet {
         return FlowFingerprint.of(flow, secret);
     }
 
-    /** Hashes these flows. It also prefetches their table slots, so that the CPU cache misses overlap. */
+    /** Returns the hashes of these flows. Also prefetches their slots, so that the CPU loads them in parallel. */
     long[] of(List<FlowRecord> flows) {
         long[] fingerprints = new long[flows.size()];
         for (int i = 0; i < fingerprints.length; i++) {
@@ -202,7 +202,7 @@ final class FlowFingerprintSet {
 
         final int length;
         private final Optional<Arena> arena;
-        private final LongBuffer memory; // without the C2 JIT, much faster than a MemorySegment
+        private final LongBuffer memory; // a LongBuffer is much faster than a MemorySegment if the C2 JIT is off
 
         Slots(int length) {
             this.length = length;

@@ -59,8 +59,8 @@ sealed interface FlowFrame {
     record BucketSums(Head head, int[] counts, long[] sums) implements OwnerFrame {}
 
     /**
-     * Announces that the sender has disabled flow replication and wants no flows. This holds until it sends a {@link
-     * Hello}. The frame belongs to no stream.
+     * Announces that the sender has disabled flow replication. Peers must send it no flows until it sends a
+     * {@link Hello}. This frame is not part of any replication stream.
      */
     record Silence(Head head) implements OwnerFrame {
 

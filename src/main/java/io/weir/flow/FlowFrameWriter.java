@@ -4,13 +4,14 @@ import java.nio.ByteBuffer;
 import java.util.BitSet;
 
 /**
- * Writes flow replication frames. Numbers are big-endian, and sizes are in bytes. The header has the version (1), the
- * {@link FlowFrameType} (1), the stream id (4), the frame number (4) and the sender's clock in milliseconds (4). An ACK
- * has the number of the frame it acknowledges, and all answers have a zero clock. The body depends on the type:
+ * Writes flow replication frames; {@link FlowFrame} explains each type. Numbers are big-endian, and sizes in bytes are
+ * in parentheses. The header has the version (1), the {@link FlowFrameType} (1), the stream id (4), the frame number
+ * (4) and the sender's clock in milliseconds (4). An ACK carries the number of the frame that it acknowledges. The
+ * clock is zero in ACK, DIFFER, ASK and AGAIN. The body depends on the type:
  *
  * <pre>
  * HELLO        flow table id (8), hash secret (8)
- * BEGIN, ASK   one bit for each bucket (128), the first in the lowest bit of the first byte
+ * BEGIN, ASK   a bitmap of the hash buckets (128); bucket 0 is the lowest bit of the first byte
  * CHANGES      see {@link ChangesWriter}
  * END, SUM     number of flows (4), checksum (8)
  * BUCKET_SUMS  for each bucket, the number of flows (4) and their checksum (8)
@@ -24,8 +25,8 @@ final class FlowFrameWriter {
     static final byte VERSION = 2;
 
     /**
-     * The version of CHANGES frames that carry FIN or RST flags. Any other CHANGES frame uses the lowest version that
-     * can encode its flows: {@link #VERSION} plus the ordinal of the newest {@link FlowKind} in the frame.
+     * The version of CHANGES frames that carry FIN or RST flags. Other CHANGES frames use the lowest version that can
+     * encode all their flows, by {@link FlowKind}: 2 for PLAIN, 3 for SPLICED, and so on.
      */
     static final int NEWEST_VERSION = 6;
 

@@ -8,8 +8,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Tracks which nodes, including this one, forward each flow. The stream from one peer uses this to resolve flows that
- * another node also reports.
+ * Tracks which nodes, including this one, forward each flow. The code that receives a peer's flows uses it to handle
+ * flows that several nodes claim.
  *
  * @param own this node's flow table
  * @param carried the hashes of this node's flows
@@ -28,18 +28,18 @@ record FlowOwners(
         return carried.contains(flow);
     }
 
-    /** Returns the newest {@link FlowKind} that a peer supports. A disconnected peer is assumed to support all. */
+    /** Returns the newest {@link FlowKind} that a peer's version supports. Assumes the newest if it is offline. */
     FlowKind heldBy(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
         return stream == null ? FlowKind.NEWEST : stream.holds();
     }
 
-    /** Looks up this node's flow with the same addresses and ports. Returns whether the peer's version supports it. */
+    /** Whether the peer's version supports the {@link FlowKind} of this node's own copy of the flow. */
     boolean canHold(NodeId peer, FlowRecord flow) {
         return heldBy(peer).covers(carried.kindOf(flow));
     }
 
-    /** Returns the flow's hash bucket under this node's own hash secret. */
+    /** Returns the flow's hash bucket on this node. Buckets differ between nodes, as each has its own hash key. */
     int ownBucket(FlowRecord flow) {
         return FlowFingerprint.bucket(carried.flows().of(flow));
     }
@@ -51,7 +51,7 @@ record FlowOwners(
         }
     }
 
-    /** Resends a flow that a peer has reported as closed but that this node still forwards. */
+    /** Sends a flow to a peer again. Used when the peer reports it as closed, but this node still forwards it. */
     void resend(NodeId peer, FlowRecord flow) {
         Optional.ofNullable(outgoing.get(peer))
                 .ifPresent(stream -> own.find(flow).ifPresent(found -> sendOpened.accept(stream, found)));

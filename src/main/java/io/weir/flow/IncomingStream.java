@@ -112,7 +112,7 @@ final class IncomingStream {
         if (state == State.SILENT) {
             return;
         }
-        agreed = false; // only the LIVE state needs a request; a running transfer ends with a checksum anyway
+        agreed = false; // a transfer in progress ends with a checksum, so ask for one only in state LIVE
         if (state == State.LIVE) {
             answers.accept(new FlowFrame.Differ(stream));
         }
@@ -129,7 +129,7 @@ final class IncomingStream {
             return;
         }
         if (state == State.LOST || state == State.SILENT) {
-            sendRestartRequest(frame.stream(), now); // a SILENT peer may have restarted with replication enabled
+            sendRestartRequest(frame.stream(), now); // a peer that disabled replication may have enabled it again
             return;
         }
         if (frame.stream() != stream) {
@@ -208,7 +208,7 @@ final class IncomingStream {
         if (!initial) {
             counts.repairs++;
             if (!agreed && !flows.isOverfull()) {
-                requestRestart(now); // the mismatch is outside the resent buckets, so resync everything
+                requestRestart(now); // the resent flows were not the only difference, so request all flows
             }
         }
     }
@@ -247,7 +247,7 @@ final class IncomingStream {
         }
     }
 
-    /** Asks the peer to resend the hash buckets of flows whose retry time has come. */
+    /** Asks the peer to resend the flows that are due for a retry. Flows are requested by hash bucket. */
     void tick(long now) {
         if (state != State.LIVE || asking && now - askedAt < ASK_AGAIN_NANOS) {
             return;
@@ -256,7 +256,7 @@ final class IncomingStream {
         asking = !due.isEmpty();
         if (asking) {
             askedAt = now;
-            owners.resend(owner, flows.requests().settle(now)); // lets the peer resolve flows that both forward
+            owners.resend(owner, flows.requests().settle(now)); // so the peer sees which flows both nodes forward
             answers.accept(new FlowFrame.Ask(stream, due));
         }
     }

@@ -12,9 +12,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Decides which node takes over (claims) each flow of an absent node. The remaining nodes divide the flows by
- * rendezvous hashing. If the owner is dead, they claim their shares at once. If it shut down cleanly or was absent when
- * this process started, they wait for {@link Replication#ABSENCE}, because it may still forward packets and may return.
+ * Decides which node takes over (claims) each flow of an absent node, the owner. The remaining nodes divide the flows
+ * by rendezvous hashing. A dead owner's flows are claimed at once. An owner that shut down cleanly, or was missing when
+ * this process started, may still forward packets and may return. Its flows wait for {@link Replication#ABSENCE}.
  *
  * <p>Later, every node claims all flows that are still left. That way, no flow is lost even if the nodes had different
  * views of the cluster.
@@ -48,8 +48,8 @@ final class OrphanedFlows {
     private record Absentee(boolean shared, int tries, long due) {}
 
     /**
-     * @param holds returns the newest kind of flow that a peer's version can take over
-     * @param gone called with the absent node before any of its flows is taken over
+     * @param holds returns the newest {@link FlowKind} that a given peer's version of Weir supports
+     * @param gone a callback that receives an absent node's id before any of that node's flows is taken over
      */
     OrphanedFlows(NodeId self, Shadows shadows, Function<NodeId, FlowKind> holds, Consumer<NodeId> gone) {
         this.self = self;
@@ -63,12 +63,12 @@ final class OrphanedFlows {
         absentees.put(owner, new Absentee(false, TRIES, now + ABSENCE_NANOS));
     }
 
-    /** Takes over this node's share of a dead peer's flows. {@code survivors} need not include this node. */
+    /** Takes over this node's share of a dead peer's flows. This node counts as a survivor even if not listed. */
     void dead(NodeId owner, Collection<NodeId> survivors, long now) {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                claim(other, survivors); // the dead node's share of these flows must be divided again
+                claim(other, survivors); // redistribute the flows of "other" that were assigned to the dead node
             }
         });
     }
@@ -132,7 +132,7 @@ final class OrphanedFlows {
      * messages are needed (rendezvous hashing, Thaler and Ravishankar 1998). This node is always a candidate.
      */
     private boolean isOwnShare(FlowRecord flow, List<NodeId> heirs) {
-        // All nodes must compute the same hash, so it has no secret and omits the target, which may differ by node.
+        // All nodes must get the same hash. So use no secret key, and omit the target, on which nodes may disagree.
         long identity = FlowFingerprint.identity(FlowFingerprint.of(flow, 0));
         long own = score(identity, self);
         return heirs.stream().noneMatch(other -> {

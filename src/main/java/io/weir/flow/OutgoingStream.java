@@ -6,6 +6,7 @@ import java.util.Deque;
 
 /**
  * Sends this node's flows to one peer. Times are in nanoseconds, and no method blocks. A "scan" reads the flow table.
+ * Flows are grouped into hash buckets, and the peer requests the buckets whose checksums differ from its own.
  *
  * <pre>
  * HELLO_SENT  ── HELLO acknowledged ──▶ WAITING ── a scan begins ──▶ SYNCING ── the scan ends ──▶ LIVE
@@ -13,15 +14,15 @@ import java.util.Deque;
  * any         ── the queue is full, an event was lost, or the peer requests it ──▶ HELLO_SENT, in a new stream
  * </pre>
  *
- * From SYNCING on, each flow event is sent in order. A flow may be sent both by the scan and as an event. The later
- * message is always correct, because each batch of the scan is read before the events that are sent after it.
+ * From SYNCING on, each flow event is sent in order. A flow may be sent both by the scan and as an event. The peer can
+ * trust the later message, because each batch of scanned flows is read before the events that follow it in the stream.
  */
 final class OutgoingStream {
 
     /** The limit for queued and unacknowledged bytes. It is enough for ten seconds at 10,000 events per second. */
     static final int MAX_UNACKNOWLEDGED_BYTES = 2 << 20;
 
-    /** A flow table scan pauses at this many unacknowledged frames, so that new events do not queue behind it. */
+    /** A flow table scan pauses at this many unacknowledged frames, so that its frames do not delay flow events. */
     private static final int WINDOW = 4;
 
     static final long LINGER_NANOS = 2_000_000;
@@ -84,7 +85,7 @@ final class OutgoingStream {
 
     /**
      * @param table the id of this node's flow table
-     * @param stream the first stream id. It must be new to the peer, so that answers to an old stream are ignored
+     * @param stream the initial stream id; must differ from earlier ids, so that the peer's late answers are ignored
      * @param sumNanos the interval at which a checksum of all flows is sent
      */
     OutgoingStream(
@@ -178,7 +179,7 @@ final class OutgoingStream {
         };
     }
 
-    /** Tells the peer which hash buckets the starting scan of the flow table will send. */
+    /** Called when a scan of the flow table starts. Tells the peer which hash buckets of flows it will receive. */
     void begin(long now) {
         walkedBuckets = requestedBuckets();
         requested = new BitSet();
@@ -222,8 +223,8 @@ final class OutgoingStream {
         if (state == State.HELLO_SENT && now - lastHello >= HELLO_RETRY_NANOS && queue.isEmpty()) {
             sendHello(now);
         }
-        // This peer may be waiting while a scan serves other peers. Repeat HELLO, so that the peer does not time out
-        // and report too early that it is ready.
+        // The initial sync to this peer may have to wait until a scan for other peers ends. Repeat HELLO meanwhile.
+        // Otherwise the peer would stop waiting for our flows, and report itself ready without them.
         if (state == State.WAITING && now - lastHello >= HELLO_RETRY_NANOS && underway.isEmpty()) {
             enqueueHello(now);
         }

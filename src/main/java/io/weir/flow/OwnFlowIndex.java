@@ -9,8 +9,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Stores a hash of each of this node's own flows, in order to compute the checksums that peers verify. The index is
- * updated by flow events and by scans of the flow table. It is complete after a scan, until an event is lost.
+ * Stores a hash of each flow that this node owns. The hashes yield checksums, with which peers verify their replicas.
+ * Flow events and table scans update the index. It is complete from the end of a scan until an event is lost.
  */
 final class OwnFlowIndex {
 
@@ -18,10 +18,10 @@ final class OwnFlowIndex {
 
     private final FlowFingerprintSet flows;
 
-    /** The flows of each kind except PLAIN, so that they can be left out of the checksums for older peers. */
+    /** The flows by kind, except PLAIN. The checksums for an older peer omit the kinds that it does not support. */
     private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
-    /** This lambda is created once, because allocating it per flow would cost more than indexing the flow. */
+    /** Creates a set for {@link #special}. A field, because a lambda per flow costs more than indexing the flow. */
     private final Function<FlowKind, FlowFingerprintSet> makeSpecial;
 
     /** The number of flows opened so far, indexed by the ordinal of their {@link FlowKind}. */

@@ -12,8 +12,8 @@ public interface OwnFlows {
     Optional<FlowRecord> find(FlowRecord flow);
 
     /**
-     * Starts probing the ends of all idle TCP flows, to detect connections that were closed through another node. Does
-     * not wait for the replies.
+     * Starts sending probes to the endpoints of all idle TCP flows, and does not wait for the replies. The probes
+     * detect connections whose FIN or RST passed through another node.
      */
     void probeIdle();
 
@@ -27,8 +27,8 @@ public interface OwnFlows {
 
     /**
      * Returns the id of the flow table. The id changes when the table is recreated, as after a reboot, but not when
-     * only the process restarts. If this node stops reporting some flows, a peer uses the id to tell whether they have
-     * ended or were lost with the table.
+     * only the process restarts. A peer uses the id when this node stops reporting a flow. The same id means that the
+     * flow has ended, and a new id means that the flow was lost with the old table.
      */
     long table();
 

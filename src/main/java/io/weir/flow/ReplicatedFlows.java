@@ -20,27 +20,27 @@ import java.util.function.Predicate;
  * Tracks the flows that one peer (their owner) reports, and stores replicas of them (shadows) in this node's kernel.
  * Times are in nanoseconds.
  *
- * <p>If two nodes forward the same flow, a node gives the flow up once its last packet is at least two seconds older
- * than the other node's. The margin is needed because packet times are in whole seconds. While packets arrive at both
- * nodes, both keep the flow, and resend it at growing intervals to compare their packet times. If the peer closes a
- * flow that this node still forwards, this node resends the flow to the peer.
+ * <p>Two nodes may forward the same flow. They then compare its idle times at growing intervals. A node gives the flow
+ * up once its copy has been idle for two seconds longer; the margin is needed because idle times are in whole seconds.
+ * If the peer closes a flow that this node still forwards, this node resends the flow to the peer.
  *
- * <p>This class keeps a hash of each reported flow, even if the replica table is full, up to twice its capacity. A peer
- * that reports more flows counts as out of sync, and the excess is not requested until it has fewer flows.
+ * <p>This class keeps a hash of each reported flow, even if the replica does not fit into the kernel's table. The
+ * number of hashes is limited to twice the table's capacity. A peer that exceeds this limit counts as out of sync. Its
+ * remaining flows are not requested until it has fewer flows.
  */
 final class ReplicatedFlows {
 
-    /** If two nodes forward the same flow, a node gives it up when its own copy has been idle this much longer. */
+    /** A node gives up a flow that a peer also forwards if the local copy is idle this much longer than the peer's. */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
-    /** Network delays below this are not added to a flow's idle time, which has a resolution of one second. */
+    /** The smallest network delay that is added to a replica's idle time. Idle times are only in whole seconds. */
     private static final long GRAIN_MILLIS = 500;
 
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
-     * Flows that did not fit into the replica table are requested again only when 1/16 of it is free. A smaller gain
-     * would not be worth resending whole hash buckets.
+     * Flows that did not fit into the replica table are requested again only when 1/16 of the table is free. The peer
+     * resends whole hash buckets of flows, which is not worthwhile if only a few flows would fit.
      */
     private static final int FREE_PART = 16;
 
@@ -59,7 +59,7 @@ final class ReplicatedFlows {
     private BucketRequests requests = new BucketRequests();
     private BitSet announced = new BitSet();
 
-    /** Whether the kernel still has replicas from an earlier replication stream of this peer. */
+    /** Whether the kernel may still have replicas that this peer sent over an earlier replication connection. */
     private boolean hasOldShadows;
 
     /** Whether the kernel has replicas of flows that this peer no longer reports. */
@@ -67,7 +67,7 @@ final class ReplicatedFlows {
 
     private long unreportedSince;
 
-    /** Whether the peer reported more flows than this node can track, in which case checksums cannot match. */
+    /** Whether the peer reported more flows than this node can track. The two nodes' flow checksums then differ. */
     private boolean overfull;
 
     static final class Counts {
@@ -151,9 +151,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Handles the end of a transfer of hash buckets. Flows in those buckets that the peer did not send are forgotten.
-     *
-     * @param all whether the transfer covered all buckets
+     * Called when the peer has sent all of its flows in the hash buckets given to {@link #onBegin}. Forgets any other
+     * flows in those buckets. {@code all} is true if the transfer covered every bucket.
      */
     void onEnd(boolean all, long now) {
         int gone = flows.sweep(announced);
@@ -172,8 +171,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Asks this peer to resend a flow, if it has reported one with these addresses and ports. The replica may have been
-     * overwritten by another peer's flow.
+     * Asks this peer to resend its flow with these addresses and ports, if it has reported one. Another peer's flow
+     * with the same key may have overwritten the replica.
      */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
@@ -225,7 +224,7 @@ final class ReplicatedFlows {
                             shadows.handOver(owner, peer, others.remove(peer));
                         }
                     },
-                    // This replica may have displaced another peer's flow with the same key, so request that flow.
+                    // This replica may have overwritten another peer's replica with the same key. Request that again.
                     () -> owners.requestFromOthers(owner, flow));
             return other.isEmpty();
         };
@@ -345,8 +344,8 @@ final class ReplicatedFlows {
         counts.unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
-        // If both nodes forward a flow, request it again later. Skip this if the peer's version cannot read this node's
-        // copy, because such a peer never gives the flow up.
+        // Both nodes forward these flows. Request them again later, to see which node should give them up. Skip a flow
+        // if the peer's version is too old to read this node's copy, because that peer never gives the flow up.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

@@ -36,7 +36,7 @@ public record ReplicationStatus(
 
     public static final ReplicationStatus NONE = unshared(0);
 
-    /** The status of a node that does not replicate flows in either direction. */
+    /** The status of a node that neither sends its flows to peers nor receives theirs. */
     public static ReplicationStatus unshared(long carried) {
         return new ReplicationStatus(Map.of(), true, 0, 0, 0, carried, Duration.ZERO, Duration.ZERO, 0, 0);
     }
@@ -51,10 +51,10 @@ public record ReplicationStatus(
      * @param underwayBytes the bytes sent to the peer and not yet acknowledged
      * @param sentBytes the bytes sent since the link came up
      * @param receivedBytes the bytes received since this node started
-     * @param restarts the number of restarted streams, in both directions
+     * @param restarts how often this node or the peer had to start over and resend all of its flows
      * @param repairs how often the peer has resent some of its flows
      * @param refused the number of the peer's flows that did not fit into the replica table
-     * @param kept the number of the peer's flows that this node also forwarded and did not give up
+     * @param kept the number of the peer's flows that were not stored, because this node forwards them itself
      * @param unknown the number of the peer's flows whose target is not configured here
      */
     public record Peer(

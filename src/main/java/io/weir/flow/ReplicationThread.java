@@ -74,7 +74,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         return status;
     }
 
-    /** Returns a counter that rises while a peer's initial sync is pending or running, and stops rising afterward. */
+    /** Returns a counter that increases only while the initial sync of some peer's flows is pending or running. */
     public long progress() {
         return progress;
     }
@@ -153,7 +153,7 @@ public final class ReplicationThread implements Replication, AutoCloseable {
         return incomplete;
     }
 
-    /** Counts this node's flows that the peer's version is too old to store. Empty during the initial sync. */
+    /** Counts this node's flows that the peer's older Weir version cannot store. Empty during the initial sync. */
     public CompletableFuture<Optional<Long>> unheld(NodeId peer) {
         CompletableFuture<Optional<Long>> answer = new CompletableFuture<>();
         enqueue(_ -> answer.complete(exchange.unheld(peer)));

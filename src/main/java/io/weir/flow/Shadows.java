@@ -14,12 +14,12 @@ import java.util.function.Predicate;
 public interface Shadows {
 
     /**
-     * Stores replicas of a peer's flows. If a stored flow has the same addresses and ports but a different target or
-     * TCP sequence offset, the two are different connections, and the one that was established later wins.
+     * Stores replicas of a peer's flows. A stored flow may have the same addresses and ports as a new one. If their
+     * targets or TCP sequence offsets differ, they are different connections, and the newer connection is kept.
      *
-     * <p>For the same connection, an existing replica is replaced, even if it came from another peer. If this node
-     * forwards the connection itself, it keeps its flow if the flow has been idle for less than two seconds, or for
-     * less time than the peer's. Otherwise this node's flow becomes a replica of the peer's.
+     * <p>Otherwise they are the same connection. A stored replica is then replaced, even if it came from another peer.
+     * A flow that this node forwards itself is kept if it had a packet in the last two seconds, or more recently than
+     * the peer's flow. If not, it becomes a replica of the peer's flow.
      */
     Result put(NodeId owner, List<FlowRecord> flows);
 
@@ -33,15 +33,15 @@ public interface Shadows {
     void handOver(NodeId from, NodeId to, List<FlowRecord> flows);
 
     /**
-     * Scans all replicas, and removes those of this peer that match the predicate. The predicate may call {@link
-     * #handOver} for replicas that it has already seen. Returns the number of removed replicas.
+     * Removes the replicas of {@code owner} that match {@code gone}, and returns their number. This scans the whole
+     * table. During the scan, {@code gone} may call {@link #handOver} for replicas that it has already tested.
      */
     long removeIf(NodeId owner, Predicate<FlowRecord> gone);
 
     /**
-     * Takes over the matching flows of a peer that is gone, by turning their replicas into this node's own flows. Each
-     * flow starts with its full timeout and causes an open event. If this node already has the flow, the replica is
-     * just removed. Returns the number of flows that were taken over.
+     * Takes over flows of a peer that is gone: each replica that matches {@code isOwn} becomes this node's own flow.
+     * The flow's idle timeout starts anew, and the flow is reported as opened. If this node already has the flow, the
+     * replica is just removed. Returns the number of flows that were taken over.
      */
     long claim(NodeId owner, Predicate<FlowRecord> isOwn);
 

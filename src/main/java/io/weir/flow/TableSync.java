@@ -54,7 +54,7 @@ final class TableSync implements AutoCloseable {
         return more;
     }
 
-    /** A scan without peers sends no flows. Such a scan only corrects the {@link OwnFlowIndex}. */
+    /** Whether this scan sends flows to no peer. The scan then only corrects the {@link OwnFlowIndex}. */
     boolean hasNoPeers() {
         return peers.isEmpty();
     }

@@ -11,17 +11,17 @@ import java.util.Set;
 
 /**
  * Transfers idle TCP connections to the node that their VIP has moved to. Active connections move by themselves with
- * their next packet. Idle ones would stay with the old node, where the new node's limits and commands would miss them.
+ * their next packet. Idle ones would stay with the old node, unseen by the new node's limits and admin commands.
  *
  * <p>A node that gains an address takes over the flows to that address. A node that loses an address probes its idle
- * flows, and the replies move each flow to the node that now gets the traffic. The probes also handle a routed VIP, for
- * which only a gateway address moves.
+ * flows, and the replies move each flow to the node that now gets the traffic. The probes also cover a VIP that is
+ * reached through a gateway address, where only that gateway address moves.
  */
 final class VipMoves {
 
     /**
-     * How long to wait after a VIP has moved before taking over its flows. Neighbours need time to learn of the move,
-     * and the previous node gives up a flow only after the flow has been idle there for two seconds.
+     * How long to wait after a VIP has moved here before taking over its flows. Neighbours need time to learn the VIP's
+     * new location. Also, the VIP's previous node releases a flow only after two seconds without a packet.
      */
     static final Duration DELAY = Duration.ofSeconds(3);
 
@@ -65,7 +65,7 @@ final class VipMoves {
         }
     }
 
-    /** Whether to take over a flow to a newly gained VIP. Closed flows are skipped, so that only one node logs them. */
+    /** Whether to take over the flow because its VIP moved here. Skips closed flows, or two nodes would log them. */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP
                 && flow.closeFlags().isOpen()

@@ -130,7 +130,7 @@ public final class FileChanges implements AutoCloseable {
         return Optional.of(entries);
     }
 
-    /** Whether more events are queued. If so, a file that the caller has just read may have been incomplete. */
+    /** Whether more events are queued. If so, a file may have changed while the caller was reading it. */
     public boolean hasMore() {
         return poll.hasInput();
     }
@@ -158,7 +158,7 @@ public final class FileChanges implements AutoCloseable {
                 .filter(found -> (mask & CREATE) == 0 || !isBeingWritten(found))
                 .ifPresent(entries::add);
         if ((mask & RENAMED) != 0) {
-            writing = false; // stop waiting: the file being written may be gone
+            writing = false; // a rename may have replaced the watched file, so stop waiting for its writer
         }
         if ((mask & WATCH_REMOVED) != 0) {
             directories.remove(watch);

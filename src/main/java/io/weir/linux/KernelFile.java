@@ -14,7 +14,7 @@ public final class KernelFile {
 
     public static List<String> lines(String path) {
         try {
-            // Files.readString would read one byte first, and a sysctl file returns data only on the first read.
+            // Files.readString would truncate a sysctl file: it reads 1 byte first, and the next read returns EOF.
             return Files.readAllLines(Path.of(path), StandardCharsets.ISO_8859_1);
         } catch (IOException absent) {
             return List.of();

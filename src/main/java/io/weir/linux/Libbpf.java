@@ -47,7 +47,7 @@ public final class Libbpf {
     private static void catchLog() {
         try {
 
-            // The third argument is a va_list, passed as a pointer: x86-64 has an array, arm64 a struct over 16 bytes.
+            // The third argument is a va_list. Both the x86-64 and the arm64 calling conventions pass it as a pointer.
             FunctionDescriptor signature = FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, ADDRESS);
             MethodHandle print = MethodHandles.lookup().findStatic(Libbpf.class, "print", signature.toMethodType());
             MemorySegment callback = Linker.nativeLinker().upcallStub(print, signature, Arena.global());

@@ -35,7 +35,8 @@ public final class NativeFunction {
     private static final int WORDS = 7;
 
     /**
-     * The shared call handle. All arguments are declared as pointers, so Java keeps their memory alive during a call.
+     * The handle for all calls. It declares every argument as a pointer, because Java keeps the memory behind a pointer
+     * argument alive during the call.
      */
     private static final MethodHandle CALL = LINKER.downcallHandle(
             FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS),

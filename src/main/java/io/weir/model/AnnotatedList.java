@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.RandomAccess;
 
 /**
- * An immutable list with attached values, called notes. Notes are how a record of the public API gains new fields.
+ * An immutable list with attached values, called notes. Records of the public API keep new fields in notes.
  *
- * <p>A released record cannot gain a component, because that would break record patterns in users' programs, and a
- * record has no other state. So each later field (a "hidden field") is a note on one of the record's lists:
+ * <p>Adding a component to a released record would break record patterns in users' programs. Java records cannot have
+ * other instance fields. So a field that is added later (a "hidden field") is attached to one of the record's lists:
  * <ul>
  * <li>{@link Proxy}: its options, on the SNI routes
  * <li>{@link Listen}: further VIPs and {@code isLocal}, on the interfaces
@@ -29,7 +29,7 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /** The values attached to this list. Each is keyed by its default value, which identifies the kind of note. */
+    /** The values (notes) attached to this list. The key of a note is that note's default value. */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -38,8 +38,8 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * Returns a list of the elements with {@code note} attached. It replaces an earlier note of the same kind; other
-     * notes are kept. {@code none} is the note's default value, which also identifies its kind.
+     * Returns a list of the elements with {@code note} attached. {@code none} is the note's default value, and also the
+     * key under which the note is stored. A note with the same key is replaced, and other notes are kept.
      */
     public static <T, N> List<T> of(List<T> elements, N note, N none) {
         List<T> plain = elements instanceof AnnotatedList<T> other ? other.elements : List.copyOf(elements);
@@ -56,7 +56,7 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
                 : elements;
     }
 
-    /** Returns an immutable copy of a list. Unlike {@link List#copyOf}, this keeps the attached notes. */
+    /** Returns an immutable copy. Unlike {@link List#copyOf}, this keeps the values attached to an AnnotatedList. */
     public static <T> List<T> copyOf(List<T> list) {
         return list instanceof AnnotatedList ? list : List.copyOf(list);
     }

@@ -14,8 +14,8 @@ public record Bgp(boolean enabled, int routeTable, Path controlSocket) {
     public static final Bgp DEFAULT = new Bgp(false, 179, Path.of("/run/bird/bird.ctl"));
 
     /**
-     * The highest allowed routing table number. Tables 253 to 255 are the kernel's own, and Weir's blackhole routes
-     * would drop real traffic there.
+     * The highest allowed routing table number. Weir writes its VIPs into the table as blackhole routes. In the
+     * kernel's own tables, 253 to 255, those routes would drop real traffic.
      */
     public static final int LAST_TABLE = 252;
 

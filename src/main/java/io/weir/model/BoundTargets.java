@@ -15,14 +15,14 @@ public final class BoundTargets {
 
     private BoundTargets() {}
 
-    /** Always returns an empty set, because link-local targets no longer require TC mode. Kept for compatibility. */
+    /** Always returns an empty set: link-local targets no longer need the TC hook. Kept for API compatibility. */
     public static Set<String> needTc(List<Proxy> proxies) {
         return Set.of();
     }
 
     /**
-     * Reports a link-local target if Weir is not attached to its interface, or if another target differs from it only
-     * in the zone.
+     * Reports two errors of link-local targets: the target's interface is missing from both the listeners and an
+     * explicit {@code :reply-interfaces}, or another target has the same address and port on a different interface.
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> caught = new HashSet<>(settings.replyInterfaces().orElse(List.of()));

@@ -8,10 +8,10 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * What a {@link HealthCheck} sends and expects. Nodes compare checks by this record's {@code toString}, so it must not
- * contain maps or sets, whose order varies.
+ * What a {@link HealthCheck} sends and expects. Nodes compare their checks by this record's {@code toString}. The
+ * record must therefore have no maps or sets, whose iteration order can differ between nodes.
  *
- * @param steps the dialogue over TCP, TLS or UDP; for HTTP, one step with the expected body text
+ * @param steps the exchanges over TCP, TLS or UDP; for HTTP, one step with the expected body text
  * @param method the HTTP method; empty for GET
  * @param headers additional HTTP headers, each as {@code Name: value}
  * @param query the name that a DNS check looks up

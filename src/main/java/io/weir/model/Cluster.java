@@ -103,7 +103,7 @@ public record Cluster(
 
         public static final Sync DEFAULT = new Sync(true, true, true, true, OptionalInt.empty());
 
-        /** The lowest allowed number of nodes that check each target. A single checker could be faulty or go down. */
+        /** The minimum number of nodes that check each target. One is too few, as it could be faulty or go down. */
         public static final int FEWEST_CHECKERS = 2;
 
         public Sync {
@@ -156,7 +156,7 @@ public record Cluster(
         }
     }
 
-    /** Whether the bind address is configured or detected. {@link AnnotatedList} attaches this to the seed list. */
+    /** Whether the bind address is configured or detected. {@link AnnotatedList} stores this with the seed list. */
     private enum Binding {
         AS_WRITTEN,
         AUTO

@@ -39,11 +39,11 @@ public sealed interface Contradiction {
     record LinkLocal(int proxy, Endpoint target, Why why) implements Contradiction {
 
         public enum Why {
-            /** The target and its clients are on different interfaces. This now works, so it is never reported. */
+            /** No longer reported, because a link-local target and its clients may now use different interfaces. */
             NEEDS_TC,
             /**
-             * The target's interface is not in {@code :reply-interfaces}, so Weir would miss its replies. The kernel
-             * would not deliver them either, because it never forwards link-local packets.
+             * The target's interface is not in {@code :reply-interfaces}, so Weir would not see the target's replies.
+             * They would be lost, because the kernel never forwards link-local packets.
              */
             REPLIES_MISSED,
             /** Another link-local target has the same address and port, and differs only in its interface. */
@@ -72,7 +72,7 @@ public sealed interface Contradiction {
         }
     }
 
-    /** A target that has no port but needs one, because its listener has a single port or its health is checked. */
+    /** A target lacks a port. It needs one if its listener has a single port, or if it has a health check. */
     record NoPort(int proxy, Destination target, Why why) implements Contradiction {
 
         public enum Why {

@@ -14,7 +14,7 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
 
     private static final Pattern PORT = Pattern.compile("0|[1-9][0-9]{0,4}");
 
-    /** The text that stands for port 0, which means the port that the client connected to. */
+    /** How port 0 is written. A target with port 0 gets each connection on the port that the client connected to. */
     static final String ANY_PORT = "any";
 
     public Endpoint {

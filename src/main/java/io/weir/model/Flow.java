@@ -8,7 +8,7 @@ import java.util.Optional;
  *
  * @param vip the address and port that the client connected to
  * @param idle the time since the last packet, in whole seconds
- * @param age the time since the connection was confirmed
+ * @param age the time since the connection was established
  * @param totals the packet and byte counts; zero unless statistics are enabled
  * @param splice the TCP translation, present if the data path read the TLS ClientHello for SNI routing
  * @param sniRoute the name of the matching SNI route, such as {@code *.example.com}; empty if none matched, the

@@ -11,7 +11,7 @@ public record Group(List<Target> targets) {
 
     public static final int MAX_TARGETS = 1024;
 
-    /** The largest group whose weights may have been meant as percentages. Weights are always relative. */
+    /** Weights are relative, but in a group of up to this size the user may have meant them as percentages. */
     public static final int MAX_PERCENT_TARGETS = 8;
 
     public Group {
@@ -43,12 +43,12 @@ public record Group(List<Target> targets) {
                 : options().getOrDefault(target.destination(), TargetOptions.NONE);
     }
 
-    /** Returns the targets whose host names need not resolve when a node starts or applies a configuration. */
+    /** Returns the optional targets. A node starts or applies a configuration even if their names do not resolve. */
     public Set<Destination> optional() {
         return AnnotatedList.note(targets, Set.of());
     }
 
-    /** Returns a copy in which the given targets are {@link #optional()}. Only host names in this group are marked. */
+    /** Returns a copy with these targets {@link #optional()}. IP addresses and targets of other groups are ignored. */
     public Group withOptional(Set<Destination> optional) {
         Set<Destination> own = targets.stream()
                 .map(Target::destination)

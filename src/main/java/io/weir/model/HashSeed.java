@@ -21,7 +21,7 @@ public record HashSeed(String text) {
 
     /** The 128-bit key of the data path's hash, as two words. */
     public record HashKey(long first, long second) {
-        /** The hash key that is used if no seed is configured. It lets anyone predict which target is selected. */
+        /** The hash key if no seed is configured. It is not secret, so anyone can predict a client's target. */
         public static final HashKey NONE = new HashKey(0, 0);
     }
 

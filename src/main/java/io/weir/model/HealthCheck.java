@@ -80,8 +80,8 @@ public record HealthCheck(
     }
 
     /**
-     * Whether the check sends a PROXY protocol header. If empty, the header is sent when the proxy uses the PROXY
-     * protocol and the check connects to the target's own port.
+     * Whether the check sends a PROXY protocol header. Empty means automatic: the header is sent if the proxy uses the
+     * PROXY protocol and the check connects to the target's own port.
      */
     public Optional<Boolean> proxyProtocol() {
         return AnnotatedList.note(expectedCodes, Optional.empty());
@@ -92,8 +92,9 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a copy with new expected HTTP statuses. The copy keeps this check's {@link #options()}, unless {@code
-     * codes} is an {@link AnnotatedList} that brings its own.
+     * Returns a copy with new expected HTTP statuses. The {@link #options()} are stored inside that list (see
+     * {@link AnnotatedList}). The copy takes them from {@code codes} if it is such a list, and otherwise from this
+     * check.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));
@@ -113,8 +114,8 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a text that identifies this check across processes. For a check without {@link CheckOptions}, the text is
-     * the same as in earlier Weir versions.
+     * Returns a text that identifies this check and is the same in every process. Default {@link CheckOptions} are left
+     * out, so that the text matches that of Weir versions without them.
      */
     public String identity() {
         return withCodes(expectedCodes.stream().sorted().toList()).values().stream()

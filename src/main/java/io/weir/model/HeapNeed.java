@@ -21,7 +21,7 @@ public final class HeapNeed {
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** The heap bytes for a target's own health check. A reload serializes the whole check, with inherited values. */
+    /** The heap bytes for a target that has its own health check, which a reload serializes with inherited values. */
     private static final long OWN_CHECK = 2_500;
 
     /** The heap bytes for one resolved address, regardless of how many targets use the host name. */
@@ -122,7 +122,7 @@ public final class HeapNeed {
         return bytes;
     }
 
-    /** Estimates the heap bytes for serializing a check: 10 bytes per character, and 4 characters per status code. */
+    /** Estimates the heap bytes to serialize a check: 10 per character. A status code counts as 4 characters. */
     private static long written(HealthCheck check) {
         return OWN_CHECK
                 + 10L * (check.path().length() + 4L * check.expectedCodes().size());

@@ -42,7 +42,7 @@ final class Idna {
         };
     }
 
-    /** Approximates Unicode case folding by converting to upper and then lower case. ı and Cherokee are exceptions. */
+    /** Approximates Unicode case folding: upper case, then lower case. Keeps the dotless ı; upper-cases Cherokee. */
     private static String folded(int character) {
         if (character == 'ı') {
             return "ı";

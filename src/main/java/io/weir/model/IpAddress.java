@@ -57,7 +57,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
             throw new IllegalArgumentException("'" + text + "' is no IP address", notLiteral);
         }
         if (colons && address.family == Family.V4) {
-            // The JDK converts an IPv4-mapped address (::ffff:0:0/96) to IPv4, but on the wire the two differ.
+            // The JDK parsed an IPv4-mapped address (::ffff:a.b.c.d) as IPv4. Refuse it: in a packet it is IPv6.
             throw new AdvisingException("'" + text + "' is an IPv4-mapped address: write '" + address + "'");
         }
         return address;
@@ -160,9 +160,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         return DOTTED_QUAD.matcher(text).matches();
     }
 
-    /**
-     * Formats IPv6 by RFC 5952, section 4: lower case, no leading zeros, "::" for the longest run of 2+ zero groups.
-     */
+    /** Formats IPv6 as in RFC 5952: lower case, no leading zeros, "::" for the longest run of 2+ zero groups. */
     private static String ipv6Notation(int[] groups) {
         int start = -1;
         int length = 1;

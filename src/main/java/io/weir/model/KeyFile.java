@@ -29,8 +29,8 @@ public final class KeyFile {
     }
 
     /**
-     * Returns a key file's name for error messages. Users often configure the secret itself instead of a file name. The
-     * name is therefore shown only if the file or its directory exists, or if the name has an extension.
+     * Returns a key file's name for error messages, or hides it if it could be a secret: users often enter the key in
+     * place of the file name. The name is shown if the file or its directory exists, or if the name has an extension.
      */
     public static String name(Path file) {
         Path folder = file.getParent();

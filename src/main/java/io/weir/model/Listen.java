@@ -43,7 +43,7 @@ public record Listen(
         this(interfaces, List.of(PortRange.of(port)), address, protocols);
     }
 
-    /** Fields added after this record was released. {@link AnnotatedList} attaches them to the interface list. */
+    /** Extra fields. They are stored in the {@link AnnotatedList} of interfaces, to keep the record's API stable. */
     private record Hidden(List<IpAddress> furtherAddresses, boolean isLocal) {
         static final Hidden NONE = new Hidden(List.of(), false);
     }
@@ -64,10 +64,7 @@ public record Listen(
                 .filter(first -> hidden().furtherAddresses().stream().allMatch(other -> other.family() == first));
     }
 
-    /**
-     * Whether the listener matches only this host's own addresses. This is always true for a listener that has neither
-     * an address nor interfaces.
-     */
+    /** Whether the listener matches only this host's own addresses. This is the default without a VIP or interfaces. */
     public boolean isLocal() {
         return address.isEmpty() && (hidden().isLocal() || interfaces.isEmpty());
     }
@@ -138,7 +135,7 @@ public record Listen(
         return ports.getFirst().first();
     }
 
-    /** Whether the listener has more than one port. Only such a listener can have targets without a port. */
+    /** Whether the listener has more than one port. Only a multi-port listener's targets may omit their port. */
     public boolean hasPorts() {
         return ports.size() > 1 || !ports.getFirst().isOnePort();
     }

@@ -34,7 +34,7 @@ public final class Prefixes {
         return new Prefixes(all, Optional.of(file), checksum(all), true);
     }
 
-    /** Creates a reference to a prefix file without reading it. The node substitutes its already loaded copy. */
+    /** Creates a placeholder that only names a prefix file. The node fills in the prefixes that it loaded earlier. */
     public static Prefixes unread(Path file, long checksum) {
         return new Prefixes(List.of(), Optional.of(file), checksum, false);
     }

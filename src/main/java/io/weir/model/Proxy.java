@@ -185,7 +185,7 @@ public record Proxy(
                         .anyMatch(target -> target.destination().port() == 0);
     }
 
-    /** The host names of targets and of source routes. */
+    /** Returns the host names that are used as targets or as the client addresses of source routes. */
     public Stream<String> hosts() {
         return withSourceHosts(names());
     }

@@ -35,7 +35,7 @@ public final class ProxyOption<T> {
     /** How packets reach the targets. */
     public static final ProxyOption<Mode> MODE = new ProxyOption<>("mode", Mode.NAT);
 
-    /** In {@link Mode#NAT}, whether to apply source NAT to clients that a target could reach directly. */
+    /** In {@link Mode#NAT}, whether to apply source NAT to clients that are on the same network as the target. */
     public static final ProxyOption<Boolean> HAIRPIN = new ProxyOption<>("hairpin", false);
 
     /** The source NAT addresses. Default: {@link Settings#sourceAddresses}. With an empty list, Weir chooses them. */
@@ -77,7 +77,7 @@ public final class ProxyOption<T> {
 
     public static final ProxyOption<UseBackups> USE_BACKUPS = new ProxyOption<>("useBackups", UseBackups.FIRST);
 
-    /** Whether a recovered target takes its traffic back from a backup. If not, the recovered target stays drained. */
+    /** Whether a recovered target takes its traffic back from a backup. If false, an operator must undrain it. */
     public static final ProxyOption<Boolean> FAILBACK = new ProxyOption<>("failback", true);
 
     /** The maximum for {@link #RETRIES}. The data path counts retries in four bits. */

@@ -6,7 +6,7 @@ package io.weir.model;
  */
 public record ProxyTarget(String proxy, Endpoint endpoint) implements Comparable<ProxyTarget> {
 
-    /** Written by hand because the record's generated method is slow until the JIT compiler optimizes it. */
+    /** Implemented by hand because a record's generated equals() is slow until the JIT compiler optimizes it. */
     @Override
     public boolean equals(Object other) {
         return this == other

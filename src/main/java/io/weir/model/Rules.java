@@ -40,8 +40,8 @@ public final class Rules {
     /**
      * Reports each contradiction in a list of proxies to {@code found}.
      *
-     * @param before a function that returns the last valid version of a proxy. Unchanged parts are checked only for
-     *     conflicts with other proxies
+     * @param before returns the last valid version of a proxy. Parts that have not changed since then are checked only
+     *     for conflicts with other proxies
      */
     public static void check(
             List<Proxy> proxies,
@@ -50,7 +50,7 @@ public final class Rules {
             Consumer<Contradiction> found) {
         Rules rules = new Rules(found);
         List<Optional<Proxy>> known = proxies.stream().map(before).toList();
-        boolean listenAsBefore = true; // unchanged listeners were already checked for conflicts
+        boolean listenAsBefore = true; // if no listener has changed, the conflict check can be skipped
         for (int i = 0; i < proxies.size() && listenAsBefore; i++) {
             Listen listen = proxies.get(i).listen();
             Boolean localClients = proxies.get(i).option(ProxyOption.LOCAL_CLIENTS);
@@ -68,7 +68,7 @@ public final class Rules {
             Proxy proxy = proxies.get(i);
             rules.name(i, proxy.name());
             if (!listenAsBefore) {
-                // A listener without :interfaces may use any interface, so check every listener's interfaces.
+                // A listener without :interfaces may use any interface, so check it on those of all other listeners.
                 rules.listeners(
                         i,
                         proxy.listen(),
@@ -122,8 +122,8 @@ public final class Rules {
     }
 
     /**
-     * Reports conflicting listeners, once for each pair of proxies. A single port inside another listener's port range
-     * is not a conflict, because the single port takes precedence.
+     * Reports conflicting listeners, once for each pair of proxies. A listener on one port may overlap another
+     * listener's port range. That is no conflict, because the listener on one port takes precedence.
      */
     private void listeners(int proxy, Listen listen, List<String> interfaces) {
         Set<Integer> reported = new HashSet<>();
@@ -239,7 +239,7 @@ public final class Rules {
         };
     }
 
-    /** Returns the sum of the weights if they look like percentages but do not add up to 100. */
+    /** Returns the sum of the weights if it should be 100 but is not. Small groups' weights are percentages. */
     public static OptionalInt wrongSum(List<Integer> weights) {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();
         boolean percent = weights.size() > 1 && weights.size() <= Group.MAX_PERCENT_TARGETS;

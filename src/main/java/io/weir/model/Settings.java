@@ -226,7 +226,10 @@ public record Settings(
         return with(other, hidden());
     }
 
-    /** Fields added after this record was released. {@link AnnotatedList} attaches them to the cluster's seed list. */
+    /**
+     * Settings added after the first release. New record components would break users' code, so these settings are
+     * attached to the list of cluster seeds instead (see {@link AnnotatedList}).
+     */
     private record Hidden(
             List<IpAddress> sourceAddresses, Bgp bgp, Map<String, List<String>> commands, boolean revisions) {
         static final Hidden NONE = new Hidden(List.of(), Bgp.DEFAULT, Map.of(), false);

@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Normalizes a web origin (RFC 6454), so that the configured spelling matches the one that browsers send. */
+/** Normalizes a web origin (RFC 6454), so that a configured origin can be compared with a browser's Origin header. */
 public final class WebOrigin {
 
     private static final Pattern ORIGIN = Pattern.compile(

@@ -45,7 +45,7 @@ public final class Daemon implements RunningNode, Configurations {
 
     private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
 
-    /** The engine counts as hung after this time. It runs every second, but kernel writes can wait for a busy CPU. */
+    /** The engine counts as hung after this time. It normally runs every second, but busy CPUs delay kernel writes. */
     private static final long ENGINE_STALL_MS = 20_000;
 
     private final Node node;

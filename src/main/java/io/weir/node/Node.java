@@ -213,7 +213,7 @@ public final class Node implements AutoCloseable {
         requireListening();
         statistics.start();
 
-        // 5. Join the cluster. Register the cluster service as a resource again, so that it is closed early.
+        // 5. Join the cluster. Resources close in reverse order, so add the cluster service again to close it early.
         this.shared = resources.add(
                 new SharedConfiguration(own, stored, clusterService, local, probes::unresolved, counts),
                 SharedConfiguration::close);

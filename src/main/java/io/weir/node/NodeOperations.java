@@ -44,7 +44,7 @@ final class NodeOperations extends EngineOperations {
         }
     }
 
-    /** Applies only the node-specific settings of a reloaded file. Requires {@code :revisions true}. */
+    /** With {@code :revisions true}, applies the settings of a reloaded file that the cluster does not share. */
     void replaceOwn(Desired desired) {
         revisions.orElseThrow().replaceOwn(desired);
         applySettings.accept(desired.settings());

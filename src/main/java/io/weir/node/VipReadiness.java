@@ -37,7 +37,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** The timeout for entering standby. It allows a new peer to sync, and keepalived to run weir-ready three times. */
+    /** Timeout for entering standby. Covers the sync of a new peer and three of keepalived's readiness checks. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -50,7 +50,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
     private Optional<VipFile> vips = Optional.empty();
     private volatile boolean isStandby;
 
-    /** Set before asking the peers whether they can take over, so that two nodes cannot enter standby at once. */
+    /** True while this node asks if its peers can take over. Keeps two nodes from entering standby at once. */
     private volatile boolean isLeaving;
 
     VipReadiness(Node node, Path pinPath) {
@@ -82,7 +82,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         return node.clusterService.flatMap(ClusterService::behind).or(node.probes::firstChecks);
     }
 
-    /** Returns why this host must not take a VIP although its data path is attached; empty if it may. */
+    /** Returns why this host must not take a VIP: it cannot forward, or it lacks a usable shared configuration. */
     private Optional<String> cannotForward() {
         return node.forwarding.totalFailure().or(() -> node.shared.revisions().flatMap(RevisionService::vipObstacle));
     }

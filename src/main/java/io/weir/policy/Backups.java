@@ -10,11 +10,11 @@ import java.util.function.Predicate;
 /**
  * Decides which backup targets of a group get traffic. Targets have four ranks, best first: primaries, backups,
  * primaries that were replaced in a failover, and backups that were replaced in a failover. If fewer than {@code
- * minTargets} primaries are available, the next rank with an available target is also activated.
+ * minTargets} primaries are available, the best lower rank that has an available target also gets traffic.
  */
 public record Backups(int minTargets, UseBackups use) {
 
-    /** @param position the target's position in the group; the addresses of one host name share a position */
+    /** @param position the target's position in the group; targets resolved from one host name share a position */
     public record Member(Candidate candidate, UnhealthyOrigin doubt, boolean isBackup, int position) {
         private int rank() {
             return candidate.has(Cause.FAILED_OVER) ? REPLACED + (isBackup ? 1 : 0) : isBackup ? BACKUP : ORDINARY;
@@ -25,7 +25,8 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target is available. A failover may be permanent, so only this node's own health checks count.
+         * Whether the target is available. Only a failure of this node's own health checks counts as unhealthy here. A
+         * peer's report or a missing first result must not trigger a failover to backups, which may be permanent.
          */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
@@ -50,8 +51,8 @@ public record Backups(int minTargets, UseBackups use) {
     }
 
     /**
-     * Selects the targets to activate. If no target is available, a target that seems to be failing is better than
-     * none, so the best rank with such a target is selected. Drained and disabled targets do not count.
+     * Selects the targets to activate. If no target is available, selects the best rank that has a failing target,
+     * because a failing target is better than none. Drained and disabled targets are not considered.
      */
     private Predicate<Member> activated(List<Member> members) {
         long ordinary = members.stream()

@@ -13,32 +13,29 @@ import java.util.OptionalLong;
  * CLOSED      OPEN on too many errors                           OPEN, held  refused     CLOSED, nothing counted
  * OPEN        HALF_OPEN after reset-timeout                     OPEN, held  CLOSED      CLOSED
  * OPEN, held  OPEN, held                                        refused     CLOSED      CLOSED
- * HALF_OPEN   OPEN on an error, or when no outcomes come;       OPEN, held  CLOSED      CLOSED
- *             CLOSED when the trial is passed
+ * HALF_OPEN   OPEN on an error, or if the trial times out;      OPEN, held  CLOSED      CLOSED
+ *             CLOSED when the trial connections succeed
  * </pre>
  *
- * <p>A held circuit is one that the operator opened. Events from peers are never refused. PeerOpened opens a circuit,
- * and makes it held if the peer's circuit is held. PeerClosed closes it. If the circuit breaker is not enabled here,
- * a peer's errors do not open the circuit.
+ * <p>Rows are states, and columns are events. "Held" means that the operator opened the circuit. PeerOpened and
+ * PeerClosed copy a peer's state, including "held", and are never refused.
  *
  * <p>The circuit opens when the errors in the sliding window reach both error-threshold and error-rate-threshold.
- * With fewer than min-requests connections in the window, only the number of errors decides. Nothing is counted while the circuit
- * is OPEN. If the circuit breaker is not enabled, only the operator opens the circuit, and a circuit that is not held closes.
+ * With fewer than min-requests connections in the window, only error-threshold applies. An open circuit counts nothing.
+ * If the circuit breaker is disabled on this node, the circuit is closed unless it is held.
  *
- * <p>A half-open circuit admits half-open-requests trial connections, and waits for the results. It closes when that
- * many have succeeded and none is then reset early. It also closes if no client connects while the target has its full
- * weight for reset-timeout.
+ * <p>A half-open circuit admits half-open-requests trial connections. It closes if they succeed and no RST follows
+ * within {@link #SETTLE_MS}. The target's weight rises during the trial. If too few clients connect, the circuit closes
+ * once the target has had its full weight for reset-timeout.
  */
 public sealed interface Circuit {
 
     Circuit CLOSED = new Closed(ErrorWindow.EMPTY);
 
-    /** How long to wait for RSTs after a trial handshake: 1 s for their arrival, plus 1 s to read the counters. */
+    /** How long to watch successful trial connections for an RST: 1 s for it to arrive, 1 s to poll the counters. */
     long SETTLE_MS = 2000;
 
-    /**
-     * The minimum time that a half-open circuit waits for its trial connections: twice the default handshake timeout.
-     */
+    /** The minimum wait for the results of trial connections. It is twice the default handshake timeout. */
     long SHORTEST_VERDICT_MS = 60_000;
 
     record Closed(ErrorWindow window) implements Circuit {}
@@ -47,12 +44,12 @@ public sealed interface Circuit {
      * The circuit is open, so the target gets no new connections.
      *
      * @param held whether the operator opened the circuit, in which case only the operator can close it
-     * @param usual the target's normal load, taken from the connections in the error window when the circuit opened
+     * @param usual the number of recent connections when the circuit opened; it scales the first trial weight
      * @param why a human-readable reason
      */
     record Open(long since, boolean held, long usual, String why) implements Circuit {}
 
-    /** @param usual the target's normal load, taken from the connections in the error window when the circuit opened */
+    /** @param usual the number of recent connections when the circuit opened; it scales the first trial weight */
     record HalfOpen(Trial trial, long usual) implements Circuit {}
 
     sealed interface Event {
@@ -192,7 +189,7 @@ public sealed interface Circuit {
         return at.isPresent() ? OptionalLong.of(at.getAsLong() + more) : at;
     }
 
-    /** The interval at which a half-open target's weight doubles. It is at least the sampling interval of 1 s. */
+    /** The interval at which a half-open target's weight doubles. The minimum is 1 s, as samples arrive each second. */
     private static long stepMs(CircuitBreaker breaker) {
         return Math.max(1000, breaker.resetTimeout().toMillis() / 10);
     }

@@ -7,10 +7,11 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * A drain of one target of a proxy: the target gets no new connections, and existing ones continue.
+ * A drain of one target of a proxy: the target gets no new connections, and existing ones continue. The table gives the
+ * next state for each state (row) and {@link Event} (column). Counted reports the number of open connections.
  *
  * <pre>
- * from       Start      Counted 0   Counted more, in time   Counted more, too late   Undrain
+ * state      Start      Counted 0   Counted 1+, in time     Counted 1+, timed out    Undrain
  * DRAINING   refused    COMPLETED   DRAINING                TIMED_OUT                CANCELLED
  * COMPLETED  refused    COMPLETED   COMPLETED               COMPLETED                CANCELLED
  * TIMED_OUT  DRAINING   TIMED_OUT   TIMED_OUT               TIMED_OUT                CANCELLED
@@ -90,8 +91,8 @@ public sealed interface Drain {
     }
 
     /**
-     * Starts a drain. SYNs may still be in flight, so even a drain that starts with no connections does not complete
-     * until the connections are counted again.
+     * Starts a drain. Even with no connections, the drain does not complete before the next connection count, because
+     * SYNs that are still in flight may open new connections.
      */
     static Drain start(Event.Start start, long now) {
         return new Draining(
@@ -109,7 +110,7 @@ public sealed interface Drain {
         };
     }
 
-    /** Whether this drain keeps a target idle after a failover. Such a drain is automatic and has no timeout. */
+    /** Whether Weir itself drained a failed target because of {@code :failback false}. This drain has no timeout. */
     default boolean isFailover() {
         return withholdsWeight() && course().timeout().isZero();
     }
@@ -144,7 +145,7 @@ public sealed interface Drain {
         };
     }
 
-    /** Increases the drain's initial connection count, because a peer has reported its connections late. */
+    /** Adds a peer's connections to the initial count, if the peer reports them only after the drain has started. */
     default Drain joined(long connections) {
         Course more = course().joined(connections);
         return switch (this) {

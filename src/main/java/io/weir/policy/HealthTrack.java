@@ -18,8 +18,8 @@ import java.util.OptionalLong;
  *
  * @param check the check's settings, with the thresholds
  * @param successes the number of successes since the last failure
- * @param failures the number of failures since the last success; one of the two is 0
- * @param since when the status last changed by a check; empty before that
+ * @param failures the number of failures since the last success
+ * @param since when a check last changed the status; empty if no check has changed it yet
  */
 public record HealthTrack(HealthCheck check, Status status, int successes, int failures, OptionalLong since) {
 
@@ -51,7 +51,7 @@ public record HealthTrack(HealthCheck check, Status status, int successes, int f
         return new HealthTrack(check, status, good, failureCount, since);
     }
 
-    /** Applies new check settings. The status is kept, unless checking is being switched on or off. */
+    /** Applies new check settings. Enabling or disabling the check resets the status; other changes keep it. */
     public HealthTrack under(HealthCheck other) {
         boolean checkedBoth = check.type() != HealthCheck.Type.NONE && other.type() != HealthCheck.Type.NONE;
         return checkedBoth ? new HealthTrack(other, status, successes, failures, since) : of(other);

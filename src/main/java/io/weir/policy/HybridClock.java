@@ -4,10 +4,10 @@ import io.weir.model.NodeId;
 import java.util.Optional;
 
 /**
- * A node's hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock, but never goes back, and never lags
- * behind a received timestamp. Timestamps from a peer whose clock is far ahead do not advance it. To overwrite a target
- * state from such a peer, a node calls {@link #after}, which returns a later time for that state alone. A wrong clock
- * therefore affects only the states that it has stamped.
+ * A node's hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock, but never goes back. Received
+ * timestamps advance it, unless they are far in the future, which indicates a wrong clock. To overwrite a target's
+ * state that has such a future timestamp, {@link #after} returns a still later time without advancing this clock. A
+ * wrong clock therefore affects only the states that carry its timestamps.
  *
  * @param time the last time that was sent or received
  */
@@ -36,7 +36,7 @@ public record HybridClock(HybridTime time) {
                 : this;
     }
 
-    /** Returns the timestamp for an update. It is the clock's time, or just after {@code known} if that is later. */
+    /** Returns a timestamp for an update: the clock's time, or just after {@code known} if the clock is not ahead. */
     public HybridTime after(Optional<HybridTime> known) {
         return known.filter(other -> other.compareTo(time) >= 0)
                 .map(other -> other.next(time.node()))

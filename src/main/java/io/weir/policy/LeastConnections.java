@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Adjusts the shares of a group's targets so that those with fewer connections per weight get more new ones. It is kept
- * only for the released Java API; the node leaves this comparison to the data path.
+ * Adjusts the shares of a group's targets so that those with fewer connections per weight get more new ones. This class
+ * remains only for API compatibility. A node now does least-connections balancing in the data path.
  *
  * <p>A target's load is its connections divided by its weight, or just its connections if weights are ignored. Its
  * share is multiplied by a factor, its level. Each update moves the level, on a log scale, a quarter of the way towards
@@ -37,7 +37,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     }
 
     /**
-     * Computes each target's next weight factor (its level) from the current loads.
+     * Computes each target's next level from the current loads. The level is the factor that scales its weight.
      *
      * @param loads the targets that may get connections; a new or returning target starts at level 1
      * @param weighted whether connections are compared relative to weights

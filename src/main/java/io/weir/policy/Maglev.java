@@ -31,7 +31,7 @@ public final class Maglev {
 
     /**
      * Returns each target's address, without the port, as its hash key. Groups with the same hosts and weights then get
-     * the same table. If several targets share a host, all but the lowest port get a numeric suffix, in port order.
+     * the same table. Targets on the same host are numbered in port order: 10.0.0.1, 10.0.0.1#2, and so on.
      */
     public static String[] hosts(List<Endpoint> targets) {
         String[] names = new String[targets.size()];
@@ -102,8 +102,8 @@ public final class Maglev {
 
         int[] take(int[] quotas, int[] order) {
             int rounds = Math.min(MAX_ROUNDS, Arrays.stream(quotas).max().orElseThrow());
-            // After each round, a target has floor(quota * rounds done / rounds) slots. A division for each target in
-            // each round would dominate the run time, so the loop carries the remainder from round to round instead.
+            // After n rounds, a target must have floor(quota * n / rounds) slots. Computing that with a division for
+            // each target and round would dominate the run time. So the loop adds up quotas and carries the remainder.
             int[] carried = new int[quotas.length];
             for (int round = 0; round < rounds; round++) {
                 for (int place = 0; place < quotas.length; place++) {

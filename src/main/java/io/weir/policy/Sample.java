@@ -1,12 +1,12 @@
 package io.weir.policy;
 
 /**
- * Counts of the connections to one target since the previous sample. A connection may start in one sample and conclude
- * in a later one, because an unresponsive target is detected only at the handshake timeout.
+ * Counts of the connections to one target since the previous sample. A connection's start and result can fall into
+ * different samples: for example, an unanswered SYN counts as a failure only after the handshake timeout.
  *
  * @param started new TCP connections
- * @param concluded connections with a known result, good or bad, plus failed health checks
- * @param errors failures, including early resets of connections that were already counted as successful
+ * @param concluded handshakes that succeeded or failed, plus failed health checks
+ * @param errors failed handshakes and health checks, plus connections that were reset just after the handshake
  */
 public record Sample(long started, long concluded, long errors) {
 
@@ -43,7 +43,10 @@ public record Sample(long started, long concluded, long errors) {
         return new Sample(started + more.started, concluded + more.concluded, errors + more.errors);
     }
 
-    /** The error rate, capped at 1 because an early reset can be counted in a later sample than its handshake. */
+    /**
+     * Returns {@code errors / concluded}, capped at 1. The ratio can exceed 1 because a handshake may count as
+     * concluded in one sample, and the reset of that connection as an error in the next.
+     */
     public double errorRate() {
         return errors == 0 ? 0 : (double) errors / Math.max(errors, concluded);
     }

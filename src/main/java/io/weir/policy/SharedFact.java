@@ -6,9 +6,9 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * A target's health, circuit or drain state, as nodes share it. Two facts of the same kind about the same target are
- * {@link #merge merged} into one. Merging is commutative, associative and idempotent, so nodes with the same input
- * agree.
+ * A fact is a target's health, circuit breaker or drain state, in the form that nodes exchange. Two facts of the same
+ * kind about the same target are {@link #merge merged} into one. Merging is commutative, associative and idempotent, so
+ * nodes that receive the same facts reach the same state.
  */
 public sealed interface SharedFact {
 
@@ -30,10 +30,10 @@ public sealed interface SharedFact {
     }
 
     /**
-     * The result of a node's health checks. The latest result wins.
+     * The result of a node's health checks. When two results are merged, the later one wins.
      *
-     * @param upheld false if the node has stopped checking the target and has withdrawn its "unhealthy" result. Another
-     *     node then reports its own result, if that differs.
+     * @param upheld false if the node has withdrawn its "unhealthy" result because it no longer checks the target.
+     *     Another node that has a different result then reports it.
      * @param byHand whether an operator set the result. It stays in force until the checks change the target's status.
      */
     record Health(boolean healthy, String error, boolean upheld, boolean byHand, HybridTime at) implements SharedFact {
@@ -64,10 +64,10 @@ public sealed interface SharedFact {
     }
 
     /**
-     * The shared state of a circuit breaker. The higher epoch wins, and within an epoch open wins over closed. Closing
-     * the circuit starts a new epoch, so a node can close a circuit only if it has seen the latest opening.
+     * The shared state of a circuit breaker. In a merge the higher epoch wins; if the epochs are equal, open wins. A
+     * node closes the circuit by incrementing the epoch that it knows, so it cannot undo an opening in a later epoch.
      *
-     * @param epoch the epoch, starting at 1
+     * @param epoch a counter that starts at 1 and increases each time the circuit closes
      * @param held whether the operator opened the circuit, in which case only the operator can close it
      * @param why the reason why the circuit is open
      */

@@ -15,10 +15,10 @@ public final class TableSize {
 
     private static final int USUAL_MINIMUM = 4099;
 
-    /** The number of slots for the target with the smallest share. Rounding then changes a share by at most 0.5 %. */
+    /** The slots wanted for the target with the lowest weight. Rounding then changes its share by at most 0.5 %. */
     private static final int SLOTS_PER_SHARE = 100;
 
-    /** Above this many targets the table size is capped, because filling the largest table would take 30 ms. */
+    /** Larger groups get at most {@link #LARGEST_FOR_MANY} slots. Filling the largest table would take 30 ms. */
     private static final int MANY_TARGETS = 64;
 
     private static final int LARGEST_FOR_MANY = 262147;
@@ -26,14 +26,13 @@ public final class TableSize {
     private TableSize() {}
 
     /**
-     * Returns the possible table sizes, best first. The smaller sizes are fallbacks for when the BPF map is nearly
-     * full.
+     * Returns the possible table sizes, best first. Smaller sizes are fallbacks for when the BPF map is nearly full.
      *
-     * <p>A single target needs one slot. Otherwise the best size is the smallest listed prime that has at least 4,099
-     * slots, 100 slots per target, and 100 slots for the smallest weight. It is capped at 655,373, or at 262,147 for
-     * more than 64 targets. The fallbacks are all smaller primes with at least one slot per target.
+     * <p>A single target needs one slot. Otherwise the best size is the smallest entry of {@link #SIZES} that is at
+     * least 4,099 and gives every target 100 slots or more. It is capped at 655,373, or at 262,147 for more than 64
+     * targets. The fallbacks are all smaller entries with at least one slot per target.
      *
-     * @param weights the configured weights, including those of excluded targets, so that an exclusion keeps the size
+     * @param weights the configured weights of all targets, so that taking a target out of service keeps the size
      */
     public static List<Integer> choices(int[] weights) {
         if (weights.length == 1) {

@@ -9,7 +9,7 @@ package io.weir.policy;
 public record Transition<S>(Outcome outcome, S state, String why) {
 
     public enum Outcome {
-        /** The state has not changed, although counters within it may have. */
+        /** The machine stayed in the same state. Counters in that state, such as a failure count, may have changed. */
         STAYED,
         CHANGED,
         /** The event is not possible in this state, and had no effect. */

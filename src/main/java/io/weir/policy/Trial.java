@@ -7,7 +7,7 @@ import java.util.OptionalLong;
  *
  * @param since when the circuit became half-open
  * @param firstShare the initial fraction of the target's weight, above 0 and up to 1
- * @param seen the counts of the trial connections so far
+ * @param seen how many trial connections have started, concluded and failed so far
  * @param filledAt when the last allowed trial connection started; empty before that
  * @param passedAt when enough trial connections had succeeded; empty before that
  */
@@ -21,7 +21,7 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
     /**
      * Starts the trial of a circuit that has become half-open.
      *
-     * @param usual the target's connection count shortly before its circuit opened
+     * @param usual the target's normal load: its connections in the error window when the circuit opened
      * @param wanted the number of trial connections to let through
      */
     static Trial start(long usual, int wanted, long now) {
@@ -46,8 +46,8 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
     }
 
     /**
-     * Returns the fraction of its weight that the half-open target gets now. The fraction doubles at each step, so that
-     * a target with few clients is tested eventually. It is 0 once enough trial connections have started.
+     * Returns the fraction of its weight that the half-open target gets now. The fraction doubles every {@code stepMs},
+     * so that trial connections arrive even if traffic is low. It is 0 once enough trial connections have started.
      */
     double share(long stepMs, long now) {
         return filledAt.isPresent() ? 0 : Math.min(1, firstShare * (1L << doublings(stepMs, now)));

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Why a target counts as unhealthy although this node has not seen it fail. Such a target gets new connections only if
- * its group has no healthy target left.
+ * Why a target counts as unhealthy although it has not failed this node's own checks. A REPORTED or UNCHECKED target
+ * gets new connections only if its group has no healthy target left.
  */
 public enum UnhealthyOrigin {
     /** The target's health is certain: it is either healthy, or has failed this node's own checks. */
@@ -17,8 +17,8 @@ public enum UnhealthyOrigin {
     UNCHECKED;
 
     /**
-     * Makes doubtful targets usable again if their group has no healthy target. REPORTED targets are tried first, then
-     * UNCHECKED targets. With {@link WhenNoTarget#REJECT}, an unchecked target is never used, because it may be
+     * Makes REPORTED targets usable again if their group has no healthy target. If the group still has none, does the
+     * same for UNCHECKED targets. {@link WhenNoTarget#REJECT} skips the second step, because an unchecked target may be
      * unsuitable, such as a database replica instead of the primary.
      *
      * @param doubts why each candidate counts as unhealthy, in the order of the candidates

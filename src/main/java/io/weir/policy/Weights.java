@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 /** Computes the share of new connections for each target of a group, with the reason. */
 public final class Weights {
 
-    /** Fractional weights are scaled to this sum. It is precise enough for the largest table, and fits in an int. */
+    /** Fractional weights are scaled to this sum. It is precise enough for any Maglev table, and fits in an int. */
     private static final double FINEST = 1 << 30;
 
     private Weights() {}
@@ -81,7 +81,10 @@ public final class Weights {
             }
         }
 
-        /** @param share the fraction of the target's weight; 0 while its trial connections are in progress */
+        /**
+         * The target's circuit breaker is half-open. The target gets the fraction {@code share} of its weight. The
+         * share is 0 while trial connections are in progress.
+         */
         record HalfOpen(double share) implements Reason {
             @Override
             public String text() {
@@ -116,15 +119,14 @@ public final class Weights {
     public record Effective(int weight, int parts, Reason reason) {}
 
     /**
-     * Computes the effective weights; no other code does. Excluded targets get 0. The others share the sum of all
-     * configured weights in proportion to configured weight × slow start × half-open share × least-connections factor.
-     * The result is rounded once by the largest remainder, and on a tie the earlier target wins. For example, {@code
-     * [50 30 20]} without the middle target becomes {@code [71 0 29]}.
+     * Computes the effective weights. Excluded targets get 0. The others share the sum of all configured weights in
+     * proportion to configured weight × slow start × half-open share × least-connections factor. Rounding uses the
+     * largest remainder method, and the earlier target wins a tie. For example, {@code [50 30 20]} without the middle
+     * target becomes {@code [71 0 29]}.
      *
-     * <p>If all targets are excluded or half-open, those that are only unhealthy or have a tripped circuit share the sum by
-     * their configured weights. A target that may fail is better than none, and a half-open target must not get
-     * everything. If all are drained, administratively down, unresolved or without an interface, all get
-     * 0.
+     * <p>If every target is excluded or has a half-open circuit breaker, the configured weights apply as a last resort.
+     * A target that may fail is better than none, and a half-open target must not get all the traffic. Targets that are
+     * drained, administratively down, unresolved or without an interface still get 0.
      *
      * <p>With {@link WhenNoTarget#REJECT}, excluded targets get 0 even if no other target is left, so that clients are
      * rejected and can try elsewhere.
@@ -156,9 +158,9 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights so that they add up to {@code whole}. If {@code whole} is small, each weight is rounded
-     * separately, so that equal targets stay equal, and the sum may differ. For example, the weights 1 1 1 become 2 0
-     * 2, not 2 0 1, when the middle target is excluded.
+     * Scales the weights so that they add up to {@code whole}. If {@code whole} is below 100, each weight is normally
+     * rounded separately, to keep equal weights equal. The sum may then differ. For example, scaling {@code [1 0 1]} to
+     * a sum of 3 gives {@code [2 0 2]}, not {@code [2 0 1]}.
      */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {

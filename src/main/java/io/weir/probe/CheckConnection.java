@@ -68,7 +68,7 @@ final class CheckConnection implements AutoCloseable {
         closeSocket();
     }
 
-    /** Connects to the target as a client's connection would, and adds TLS if the check's type uses it. */
+    /** Connects to the target, with the PROXY header or VIP that client traffic uses. Adds TLS if the check does. */
     Socket stream(Probe probe) throws IOException {
         ClientPath way = probe.way();
         if (way.detour().isPresent()) {
@@ -91,9 +91,9 @@ final class CheckConnection implements AutoCloseable {
     }
 
     /**
-     * Waits for the target's SYN-ACK without completing the handshake. With TCP_QUICKACK off, the kernel delays the
-     * last ACK by 200 ms, so closing the socket sends a reset first. After a complete handshake, MySQL and MariaDB
-     * would count a failed login.
+     * Waits for the target's SYN-ACK without completing the handshake. MySQL and MariaDB would count a completed
+     * handshake as a failed login. With TCP_QUICKACK off, the kernel delays the handshake's final ACK by 200 ms. The
+     * socket is closed before then, so the target gets an RST instead.
      */
     void halfOpen(Probe probe) throws IOException {
         socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);

@@ -12,7 +12,7 @@ import java.util.Optional;
  * Describes how a health check must connect to reach its target in the same way as the proxy's clients.
  *
  * @param header the PROXY protocol header to send first, if any
- * @param detour how to reach the VIP on the target; present only in direct server return
+ * @param detour for direct server return only: the VIP to check, and how to deliver its packets to the target
  * @param proxy the proxy's name, which is passed to command checks
  */
 record ClientPath(Optional<ProxyProtocol> header, Optional<Detour> detour, String proxy) {

@@ -80,8 +80,8 @@ public final class DnsResolver implements NameResolver {
     }
 
     /**
-     * Looks a name up in the hosts file. As in the C library, a match in one address family means that DNS is not
-     * queried for the other.
+     * Looks a name up in the hosts file. As in the C library, any match prevents all DNS queries: if the file has only
+     * an IPv4 address for the name, DNS is not asked for an IPv6 address.
      */
     private Optional<Answer> fromHostsFile(String host) {
         List<IpAddress> addresses = hosts.addresses(host);

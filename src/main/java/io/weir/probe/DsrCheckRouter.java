@@ -7,8 +7,8 @@ import io.weir.model.Listen;
 import java.io.IOException;
 
 /**
- * Makes the data path deliver a health check to the VIP on a target, just as it delivers client packets in direct
- * server return.
+ * Sends health checks the way direct server return (DSR) sends client packets. A check is addressed to the VIP, and the
+ * data path delivers it to the chosen target.
  */
 public interface DsrCheckRouter {
 
@@ -16,7 +16,7 @@ public interface DsrCheckRouter {
     DsrCheckRouter NONE = (_, _, _, _) -> {};
 
     /**
-     * Redirects the next connection from the given local port to the VIP on the target.
+     * Makes the next connection from local port {@code ownPort} go to the listener's VIP on {@code target}.
      *
      * @throws IOException if this host cannot check that VIP
      */

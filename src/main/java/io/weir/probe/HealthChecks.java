@@ -15,13 +15,10 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.Supplier;
 
-/**
- * Runs single health checks, each on a virtual thread with its own connection. The connection uses an ordinary socket
- * of the kernel's network stack.
- */
+/** Runs single health checks, each on a virtual thread with its own connection over an ordinary kernel socket. */
 public final class HealthChecks implements AutoCloseable {
 
-    /** The timeout for connecting to a target's own address, after a direct server return check of its VIP failed. */
+    /** The connect timeout in {@link #explain}, which retries a failed check at the target's own address. */
     private static final Duration FALLBACK_TIMEOUT = Duration.ofMillis(250);
 
     private final Tls tls;
@@ -79,7 +76,10 @@ public final class HealthChecks implements AutoCloseable {
         }
     }
 
-    /** After a failed direct server return check, tries the target's own address to see if only the VIP is missing. */
+    /**
+     * With direct server return, a check connects to the VIP on the target. If that fails, this method tries the
+     * target's own address. If the target answers there, the result says that the target lacks the VIP.
+     */
     private CheckResult explain(CheckResult result, Probe probe) {
         Optional<ClientPath.Detour> detour = probe.way().detour();
         return detour.isPresent()
@@ -90,7 +90,7 @@ public final class HealthChecks implements AutoCloseable {
                 : result;
     }
 
-    /** Initializes TLS before the deadline starts, so that the setup time does not count against the target. */
+    /** Starts the check's timeout. Initializes TLS first, so that the setup time does not count against the target. */
     private CheckConnection begin(Probe probe) {
         if (probe.hasTls()) {
             tls.context(probe.check().verifyTls());

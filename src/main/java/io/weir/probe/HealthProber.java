@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks targets periodically, and reports when one becomes healthy or unhealthy. A failed target is reported after at
- * most {@code interval × unhealthy-threshold + timeout}. If the timeout exceeds the interval, the interval in this
- * formula is the timeout rounded up to whole intervals. One thread starts the checks, and each check runs on its own
- * virtual thread. Checks of the same target never overlap.
+ * most {@code interval × unhealthy-threshold + timeout}. Checks of one target never overlap, so a timeout longer than
+ * the interval stretches the interval: it becomes the timeout, rounded up to whole intervals. One thread starts the
+ * checks, and each check runs on its own virtual thread.
  */
 public final class HealthProber implements AutoCloseable {
 
@@ -58,7 +58,7 @@ public final class HealthProber implements AutoCloseable {
     private final ScheduleRunner<ProxyTarget> runner;
     private final Map<ProxyTarget, WatchedTarget> watched = new HashMap<>();
 
-    /** The state of targets that are not checked at present, but may be added again. */
+    /** The state of targets that are no longer checked. It is kept because the targets may be added again. */
     private final Map<ProxyTarget, WatchedTarget> paused = new HashMap<>();
 
     private final Deque<Runnable> waiting = new ArrayDeque<>();
@@ -92,7 +92,7 @@ public final class HealthProber implements AutoCloseable {
         private Optional<CheckResult> last = Optional.empty();
         private CompletableFuture<CheckResult> running = new CompletableFuture<>();
 
-        /** Whether the running check began before {@link #checkAnew}. If such a check passes, it is repeated. */
+        /** Whether {@link #checkAnew} was called during the running check. Such a check is repeated if it passes. */
         private boolean isOutdated;
 
         WatchedTarget(Probe probe, Status known) {
@@ -106,7 +106,7 @@ public final class HealthProber implements AutoCloseable {
             if (!other.equals(probe)) {
                 track = track.under(other.check());
             }
-            // Assign even an equal probe, because the old probe would keep the old proxy configuration in memory.
+            // Replace the probe even if it is equal. The old object would keep the old proxy configuration in memory.
             probe = other;
         }
     }
@@ -117,10 +117,10 @@ public final class HealthProber implements AutoCloseable {
     }
 
     /**
-     * Sets the targets to check. A target that was already checked keeps its status; it also keeps its schedule if its
-     * interval is the same.
+     * Sets the targets to check. A target that is already being checked keeps its status. It also keeps its schedule,
+     * unless its interval has changed.
      *
-     * @param remembered targets that are not checked now, but keep their status until they are checked again
+     * @param remembered targets that are not checked now, but whose status is kept in case they are added again
      * @param known returns a new target's initial status, for example from before a restart. Changing that status takes
      *     the usual number of consecutive results
      */

@@ -38,8 +38,8 @@ record MysqlCheck() implements Check {
     private static final int LAST_LOGIN_PACKET = 15;
 
     /**
-     * Error codes that concern the account, not the server's health. Any of them can occur for an unknown user, because
-     * the server picks a random authentication method: access denied (1045, 1698), a method that is unsupported or not
+     * Error codes that concern the account, not the server's health. For an unknown user, the server picks a random
+     * authentication method, so any of these can occur: access denied (1045, 1698), a method that is unsupported or not
      * loaded (1251, 1275, 1524), an expired password (1820, 1862), TLS required (3159), and a locked account (3118,
      * 3955, 4150, 4151).
      */

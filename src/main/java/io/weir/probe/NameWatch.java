@@ -109,7 +109,7 @@ public final class NameWatch implements AutoCloseable {
         });
     }
 
-    /** Estimates the heap use of a name. A former address counts a quarter, because it has no checks or metrics. */
+    /** Estimates a name's heap use. A former address has no checks or metrics, so it counts as 1/4 of an address. */
     private long need(NameStatus name) {
         return room.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }
@@ -132,7 +132,7 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /**
-     * Sets further names to store in the cache file. This class does not refresh these names.
+     * Sets additional names to store in the cache file. The caller resolves these names; this class does not.
      *
      * @param names the current addresses by name; a name with an empty list keeps the addresses from the file
      */

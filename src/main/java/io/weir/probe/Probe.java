@@ -43,16 +43,16 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a check that connects like the proxy's clients: with a PROXY header if the proxy sends one, and to the
-     * VIP in direct server return. A check of a port that the proxy does not use connects directly, because it tests
-     * another service.
+     * Returns a check that reaches the target the way the proxy's traffic does. It sends a PROXY header if the proxy
+     * does, and connects to the VIP in direct server return. Neither applies if the check uses a port that the proxy
+     * does not use, because it then tests another service.
      */
     public Probe behind(Proxy proxy) {
         List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());
         return new Probe(target, name, check.withCodes(codes));
     }
 
-    /** Returns how the check connects. Reads the proxy from a note that {@link #behind} put on the expected codes. */
+    /** Returns how the check connects. {@link #behind} stores the proxy as an annotation on the expected codes. */
     ClientPath way() {
         List<Proxy> behind = AnnotatedList.note(check.expectedCodes(), List.of());
         Optional<Proxy> proxy = behind.stream().findFirst();
@@ -99,8 +99,8 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns the value of the Host header. A configured value is sent unchanged. The default is the target's name or
-     * address, plus the port unless it is the scheme's default. A link-local address has no zone here (RFC 6874).
+     * Returns the Host header, unchanged if one is configured. The default is the target's name or address, without an
+     * IPv6 zone (RFC 6874). The default includes the port, except for 80 with HTTP and 443 with HTTPS.
      */
     String hostHeader() {
         int usual = check.type() == Type.HTTPS ? 443 : 80;

@@ -15,14 +15,15 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Kills the processes that are left behind by the programs of command checks. Each program runs in its own session, and
- * its children stay in that session even if they create a process group, as timeout(1) does. A daemon leaves the
- * session, so daemons are found by an inherited environment variable. Daemons are killed only if the program did not
- * exit by itself, because sendmail and ssh start daemons on purpose.
+ * Kills the processes that a health check's external program leaves behind. Each program runs in its own session. Its
+ * children stay in that session even if they create a process group, as timeout(1) does.
+ *
+ * <p>A daemon leaves the session, so it is found by an inherited environment variable. If the program exited by itself,
+ * its daemons are left running, because programs such as sendmail and ssh start daemons on purpose.
  */
 public final class ProcessReaper implements AutoCloseable {
 
-    /** Linux cannot signal a whole session, so /proc is scanned. Programs that end within this time share a scan. */
+    /** Killing a session needs a scan of /proc. One scan serves all programs that end within this time. */
     private static final Duration BATCH_TIME = Duration.ofMillis(200);
 
     /** The position of the session ID in /proc/PID/stat, counted from the first field after the name. */

@@ -10,8 +10,8 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * The check {@code :type :redis}, which sends PING, and then ROLE if a role is required. A server that asks for a
- * password passes unless a role is required.
+ * The check {@code :type :redis}. It sends PING, and also ROLE if the configuration requires a role. Without a required
+ * role, a server that asks for a password counts as healthy.
  */
 record RedisCheck() implements Check {
     /**

@@ -10,11 +10,11 @@ import java.util.PriorityQueue;
 import java.util.random.RandomGenerator;
 
 /**
- * Computes when periodic tasks are due. A task is due at {@code start + phase + k × interval}, however long it runs, so
- * its times do not drift. The phases are spread evenly over the interval from a random start, so that neither tasks nor
- * cluster nodes run in lockstep. Jitter can shift each time by a random fraction of the interval. New tasks also run
- * immediately, in the order given, so that a new target or name gets a result soon. A running task is never due, and
- * missed runs are skipped.
+ * Computes when periodic tasks are due. A task is due at {@code start + phase + k × interval}, so slow runs cause no
+ * drift. The phase is the task's offset within the interval. Phases are spread evenly from a random start, so that
+ * tasks and cluster nodes do not all run at once. Jitter can shift each run by a random fraction of the interval. New
+ * tasks also run immediately, in the order given, so that a new target or host name gets a result soon. A running task
+ * is never due, and missed runs are skipped.
  *
  * <p>Not thread-safe. Times are nanoseconds of a monotonic clock.
  */
@@ -23,7 +23,7 @@ final class Schedule<K> {
     /** The minimum time between the first runs of new tasks. At most 2,000 new tasks start per second. */
     private static final Duration MIN_SPACING = Duration.ofNanos(500_000);
 
-    /** Each new task starts this fraction of an interval after the previous one, which spreads tasks evenly. */
+    /** The phase step between new tasks, as a fraction of the interval. The golden ratio spreads phases evenly. */
     private static final double GOLDEN_RATIO = 0.618_033_988_749_894_9;
 
     private final Map<K, Entry<K>> entries = new HashMap<>();
@@ -103,7 +103,7 @@ final class Schedule<K> {
         return due;
     }
 
-    /** Schedules a task's next run, skipping any run that jitter could move into the past. */
+    /** Schedules a task's next run. Skips runs that are past, or so near that jitter could move them into the past. */
     private void advance(Entry<K> entry, long now) {
         double maxJitter = jitter * entry.interval;
         long missed = Math.max(0, Math.floorDiv(now + (long) maxJitter - entry.regular, entry.interval) + 1);

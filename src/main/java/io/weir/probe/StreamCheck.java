@@ -24,8 +24,8 @@ record StreamCheck() implements Check {
     }
 
     /**
-     * Checks only that the target accepts connections. If the check sends a PROXY header, it must complete the TCP
-     * handshake. It then also tries a MySQL login, because MySQL blocks a host that often connects without logging in.
+     * Checks only that the target accepts connections. A half-open connection is enough, unless a PROXY header must be
+     * sent. A full connection also tries a MySQL login, as MySQL blocks hosts that often connect without logging in.
      */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.way().header().isEmpty()) {
@@ -39,7 +39,7 @@ record StreamCheck() implements Check {
             MysqlCheck.logIn(
                     connection.dialogue(socket.getInputStream(), socket.getOutputStream()), MysqlCheck.DEFAULT_USER);
         } catch (IOException otherProtocol) {
-            // The target is probably not MySQL. The check has passed, because it needs only the connection.
+            // The login failed, so the target is probably not MySQL. The check still passes, as it has connected.
         }
         return result;
     }

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The check {@code :type :udp}. If no response is expected, the check passes unless an ICMP error arrives, because
- * nothing else shows that no server is listening.
+ * The check {@code :type :udp}. If no response is expected, the check fails only on an ICMP error. With UDP, that error
+ * is the only sign that no server is listening.
  */
 record UdpCheck() implements Check {
     private static final Pattern ANYTHING = Pattern.compile("(?s).");

@@ -38,7 +38,7 @@ final class AccessLogWriter implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-    /** How long lost lines stay reported as a problem. The report must last until the next metrics scrape. */
+    /** How long dropped log lines count as a problem. It must be long enough for a metrics scrape to see it. */
     private static final Duration LOSS_REPORTED = Duration.ofMinutes(1);
 
     private final Subscription<Sourced<Closed>> subscription;
@@ -111,8 +111,8 @@ final class AccessLogWriter implements AutoCloseable {
     }
 
     /**
-     * Whether lines were lost recently. New losses are detected here, on the caller's thread, because the writer's
-     * thread may be blocked on a hanging disk.
+     * Whether log lines were dropped recently. The caller's thread checks for new drops, because the writer's thread
+     * may be blocked on an unresponsive disk.
      */
     private synchronized boolean lostRecently(long nowNanos) {
         long lost = subscription.lost();
@@ -123,7 +123,7 @@ final class AccessLogWriter implements AutoCloseable {
         return lost > 0 && nowNanos - lastLossNanos < LOSS_REPORTED.toNanos();
     }
 
-    /** Clears the report of lost lines, once the log file can be written again. */
+    /** Stops reporting dropped log lines as a problem. Called once the log file can be written again. */
     private synchronized void forgetLosses() {
         lostBefore = subscription.lost();
         lastLossNanos = System.nanoTime() - LOSS_REPORTED.toNanos();

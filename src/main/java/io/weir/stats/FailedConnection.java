@@ -7,12 +7,12 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A connection that could not be established, or that its first target did not accept.
+ * A failed connection attempt. This includes an attempt that failed on one target and was retried on another.
  *
  * @param proxy the proxy's name; empty if the proxy was removed
  * @param target the target; empty if none was chosen
  * @param reason the data path's more specific reason, if any; {@code retried} if another target was tried
- * @param isPending whether the handshake has not timed out yet, so that no failure counter includes it
+ * @param isPending whether the handshake is still waiting for its timeout. Failure counters include it only afterwards
  */
 public record FailedConnection(
         Instant time,

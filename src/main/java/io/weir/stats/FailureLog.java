@@ -64,7 +64,7 @@ public final class FailureLog implements AutoCloseable {
         omitted = now;
     }
 
-    /** The number of failures that were not listed because too many came in one second. Starts at 0 for a new log. */
+    /** The number of failures since this log was created that are not listed, due to the per-second limit. */
     public long omitted() {
         return source.omitted() - omittedAtStart;
     }

@@ -46,7 +46,7 @@ public final class FlowStatistics implements AutoCloseable {
         this.stream = new FlowStream(source, names, observers, FlowStream.SHORT_PAUSE_NANOS);
     }
 
-    /** Starts reading events. Set up proxy names and the access log first, because buffered events arrive at once. */
+    /** Starts reading events. Set proxy names and the access log first, or buffered events would miss them. */
     public void start() {
         stream.start();
         failures.start();

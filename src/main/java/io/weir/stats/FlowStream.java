@@ -43,7 +43,7 @@ public final class FlowStream implements AutoCloseable {
     /** Receives every event, in order, on the reader's thread. Must not block. */
     public interface Observer {
 
-        /** @param raw the event as the data path wrote it, which also has the timestamp and the forwarding mode */
+        /** Handles one event. {@code raw} is the data path's original, with the timestamp and forwarding mode. */
         void seen(FlowEvent event, RawEvent raw);
 
         /** Called when a connection sees a FIN or an RST. Only observers get these events; subscribers do not. */

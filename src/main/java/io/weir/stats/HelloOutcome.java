@@ -4,9 +4,9 @@ import java.util.Locale;
 
 /**
  * The result of reading a connection's TLS ClientHello for SNI routing. The order matches {@code enum hello_outcome} in
- * the BPF code. For {@link #UNKNOWN_NAME} through {@link #INCOMPLETE}, the connection falls back to the source routes
- * and the default target. With {@code :when-no-name :reject}, the connection is reset instead for {@link #UNREADABLE}
- * through {@link #INCOMPLETE}.
+ * the BPF code. The results {@link #UNKNOWN_NAME} through {@link #INCOMPLETE} select no SNI route, so the source routes
+ * and the default target apply. The option {@code :when-no-name :reject} changes this for the results {@link
+ * #UNREADABLE} through {@link #INCOMPLETE}: the connection is reset.
  */
 public enum HelloOutcome {
     /** An SNI route matches the server name. */

@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * Measures how long each target takes to answer a SYN, and how long its connections last. Both come from flow events,
- * so they are measured only while statistics are enabled. Connections with a retransmitted SYN are left out, because
- * the answer may belong to either SYN.
+ * Measures how long each target takes to answer a SYN, and how long its connections last. The times come from flow
+ * events, which exist only while statistics are enabled. A handshake with a retransmitted SYN is not measured, because
+ * the SYN-ACK could answer either SYN.
  */
 public final class Latencies {
 

@@ -53,7 +53,7 @@ public record RawEvent(
     /**
      * The data path asks the node to send TCP probes to the connection's client and target.
      *
-     * @param isDeleted whether the connection was deleted on this node. If so, both ends still need a TCP reset.
+     * @param isDeleted whether an operator has deleted the connection, so that client and target must be reset
      */
     public record ProbeDue(boolean isDeleted) implements Change {}
 }

@@ -13,7 +13,7 @@ public interface TrackedFlows {
      * @param flow the flow; it has packet and byte counts if they were requested and statistics are enabled
      * @param proxy the proxy's ID
      * @param target the target's index
-     * @param silent whether to omit the flow from listings, because it is not open and has been idle beyond its timeout
+     * @param silent whether the flow is no longer open and is idle beyond its timeout. Listings omit these flows
      */
     record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {}
 

@@ -100,7 +100,7 @@ class HiddenSecretsTest {
     }
 
     @Test
-    void hidden_arguments_do_not_count_as_a_change() {
+    void redacted_command_arguments_do_not_count_as_a_configuration_change() {
         Desired one = withCommands("\"db\" [\"/bin/check\" \"s3cret\"]");
         RunningConfig shown = RunningConfig.fromAdminApi(asInJson(ConfigCodec.readOnlyTree(one)));
 

@@ -117,7 +117,7 @@ class AllowlistCodecTest {
     }
 
     @Test
-    void the_listener_gets_the_member_status_when_a_membership_record_is_encoded() {
+    void encoding_a_membership_record_reports_the_members_status_to_the_codecs_listener() {
         codec.bytes(gossip(message("sc/membership/gossip", memberRecord(MemberStatus.SUSPECT, 3))));
         assertThat(sightings).containsExactly(new Sighting(TWO, MemberStatus.SUSPECT, 3));
     }

@@ -142,7 +142,9 @@ public final class Fabric implements AutoCloseable {
         wires.cut(net + other, net + one);
     }
 
-    /** Gives a node a second address, like a VIP. Nodes that start later use it as a seed to join the cluster. */
+    /**
+     * Gives a node a second address, like a VIP. Nodes that start later also contact that address to join the cluster.
+     */
     void layVip(int node) throws IOException {
         vip = Optional.of(new Seed(net + 200, PORT));
         wires.lay(net + 200, net + node, PORT);

@@ -99,7 +99,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_frame_is_not_delivered_if_the_wrong_node_answers_at_the_address_of_its_recipient() throws IOException {
+    void a_frame_is_not_delivered_to_another_node_that_answers_at_the_recipients_address() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             Set<String> heard = ConcurrentHashMap.newKeySet();
             for (int i = 1; i <= 3; i++) {
@@ -193,8 +193,8 @@ class MembershipTest {
             fabric.start(2);
             Await.until("both have joined", () -> fabric.agree(1, 2));
             Membership later = fabric.start(3, Fabric.name(1), Fabric.KEYS, Fabric.QUICK);
-            // The cluster normally excludes the younger node. These two start almost together, so their random boot ids
-            // decide which node is excluded.
+            // Of two nodes with the same name, the one that started later normally has to leave. These two start almost
+            // together, so their random boot ids decide which one leaves.
             Await.until(
                     "one of them stays out",
                     () -> later.olderNamesake().isPresent()
@@ -255,7 +255,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_forgotten_node_is_not_listed_or_reported_missing_and_can_rejoin() throws IOException {
+    void a_dead_node_can_be_removed_from_the_member_list_and_can_rejoin_later() throws IOException {
         try (Fabric fabric = new Fabric(2)) {
             Membership first = fabric.start(1);
             fabric.start(2);

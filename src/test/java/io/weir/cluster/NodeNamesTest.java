@@ -57,7 +57,7 @@ class NodeNamesTest {
     }
 
     @Test
-    void an_id_chosen_by_an_operator_does_not_count_as_generated() {
+    void a_node_id_chosen_by_an_operator_is_not_mistaken_for_a_generated_id() {
         assertThat(NodeIdFile.isGenerated(new NodeId(UUID.randomUUID().toString())))
                 .isTrue();
         assertThat(NodeIdFile.isGenerated(CHOSEN)).isFalse();

@@ -64,7 +64,7 @@ class RosterTest {
     }
 
     @Test
-    void a_connection_through_a_vip_is_accepted_only_if_it_reaches_a_non_member() {
+    void a_node_reached_through_a_vip_is_refused_if_it_is_already_a_cluster_member() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.judge(vip, LB2, HERE)).isEqualTo(Answer.WANTED);
         peers.added(LB2, BOOT, HERE, 0);
@@ -136,7 +136,7 @@ class RosterTest {
     }
 
     @Test
-    void no_event_is_reported_when_the_second_of_two_nodes_with_the_same_name_dies() {
+    void the_death_of_a_node_that_was_refused_for_a_duplicate_name_is_not_reported() {
         peers.added(LB2, BOOT, HERE, 0);
         peers.added(LB2, LATER, THERE, 0);
         assertThat(peers.removed(LATER, 0)).isEmpty();

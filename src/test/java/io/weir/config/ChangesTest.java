@@ -87,7 +87,7 @@ class ChangesTest {
                         cluster(":keyring-file \"one\""),
                         cluster(":keyring-file \"one\" :require-forward-secrecy true"),
                         "settings.cluster.require-forward-secrecy: false -> true"),
-                row( // the admin API is disabled in both configurations
+                row( // a setting of the disabled admin API still counts as a change
                         "{:proxies [] :settings {:admin-api {:port 1}}}",
                         "{:proxies [] :settings {:admin-api {:port 2}}}",
                         "settings.admin-api.port: 1 -> 2"));

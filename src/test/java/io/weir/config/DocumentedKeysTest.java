@@ -57,8 +57,8 @@ final class DocumentedKeysTest {
     }
 
     /**
-     * Returns the text that the manual's last column must start with. The values of {@code :type} are left out, because
-     * they are documented in docs/health-checks.md instead.
+     * Returns the text that the last column of a key's row in the manual must start with. For the key {@code :type},
+     * the list of allowed values is omitted, because docs/health-checks.md documents those values.
      */
     private static String required(Row declared) {
         return declared.key().equals(":type") ? declared.missing().replaceFirst(";.*", "") : declared.missing();

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ErrorRankingTest {
 
     @Test
-    void a_failed_command_lists_errors_in_file_order_but_its_main_problem_is_the_unknown_key() {
+    void an_unknown_key_is_the_main_problem_even_if_another_error_is_listed_first() {
         String text = """
                 {:proxies [{:name "web" :default-target "10.0.0.1:80"
                             :lisen {:port 80}}]}""";

@@ -39,7 +39,7 @@ class FilePathsTest {
     }
 
     @Test
-    void each_changed_file_path_causes_an_error_that_names_its_setting() {
+    void changing_a_file_path_through_the_api_causes_an_error_that_names_the_setting() {
         assertThat(FilePaths.moved(with(""), with(ALL))).hasSize(9);
         assertThat(FilePaths.moved(with(ALL), with(ALL.replace("\"log\"", "\"/etc/cron.d/x\""))))
                 .containsOnlyKeys("settings.access-log.path")

@@ -17,14 +17,14 @@ final class FileTextTest {
     private Path folder;
 
     @Test
-    void bytes_that_are_not_utf_8_are_refused_with_their_line() throws IOException {
+    void invalid_utf_8_is_refused_with_its_line_number() throws IOException {
         Path file = folder.resolve("latin.edn");
         Files.write(file, "{:proxies []\n ;; caf\u00e9\n}".getBytes(StandardCharsets.ISO_8859_1));
         assertThatThrownBy(() -> ConfigFile.load(file)).hasMessage(file + ":2: is not UTF-8: save it as UTF-8");
     }
 
     @Test
-    void a_file_that_ends_inside_a_character_is_not_utf_8() throws IOException {
+    void a_file_that_ends_with_a_truncated_utf_8_sequence_is_refused() throws IOException {
         Path file = folder.resolve("cut.edn");
         Files.write(file, new byte[] {'{', '}', (byte) 0xc3});
         assertThatThrownBy(() -> ConfigFile.load(file)).hasMessage(file + ":1: is not UTF-8: save it as UTF-8");

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** The published examples must stay valid without any edit. */
+/** Tests that example configurations that users may have copied from documentation still load unchanged. */
 final class PublishedExamplesTest {
 
     private static final String NAME = ":name \"example\"";
@@ -43,7 +43,7 @@ final class PublishedExamplesTest {
     }
 
     @Test
-    void the_published_sni_routes_can_be_run() {
+    void the_published_sni_route_examples_load_as_runnable_configurations() {
         assertThat(TestFiles.ednFiles(TestFiles.resourceFolder("published")))
                 .filteredOn(file -> file.toString().endsWith("sni-routes.edn"))
                 .hasSize(2)

@@ -93,7 +93,7 @@ final class RandomConfig {
                 .with(ProxyOption.MODE, pick(Mode.NAT, Mode.FULL_NAT))
                 .with(ProxyOption.ENCAPSULATION, pick(Encapsulation.values()))
                 .with(ProxyOption.GUE_PORT, random.nextInt(1, 65_536))
-                // Local clients need a VIP here. Without VIPs, two proxies could claim the same loopback port.
+                // Allow local clients only with a VIP. Two proxies without VIPs could claim the same loopback port.
                 .with(ProxyOption.LOCAL_CLIENTS, vip && random.nextBoolean())
                 .with(ProxyOption.HAIRPIN, random.nextBoolean())
                 .with(ProxyOption.SOURCE_ADDRESSES, maybe(this::sources))
@@ -132,7 +132,7 @@ final class RandomConfig {
         return new SniRoute(pick("", "*.") + "site-" + serial + ".example", group(), random.nextBoolean());
     }
 
-    /** A group with at least one IPv4 target, so that it can serve every VIP. */
+    /** Returns a random target group. It has at least one IPv4 target, so that it is valid with any generated VIP. */
     private Group group() {
         int size = pick(1, 1, 2, 3, 8, 9, 40);
         Map<Destination, TargetOptions> options = new HashMap<>();

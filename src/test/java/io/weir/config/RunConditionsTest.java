@@ -47,7 +47,7 @@ final class RunConditionsTest {
     }
 
     @Test
-    void disabled_sections_and_default_values_are_runnable() {
+    void a_configuration_with_disabled_sections_and_explicit_defaults_can_be_run() {
         ConfigFile file = ConfigFile.read("""
                 {:proxies [{:name "web"
                             :listen {:interfaces ["eth0"] :port 443 :address "192.0.2.1" :protocols [:tcp]}
@@ -70,7 +70,7 @@ final class RunConditionsTest {
     }
 
     @Test
-    void errors_of_a_configuration_without_a_file_have_no_line_numbers() {
+    void errors_have_no_line_numbers_if_the_configuration_did_not_come_from_a_file() {
         Desired desired = ConfigFile.parse(EVERY_FEATURE.replace(" :insecure true", ""), "config.edn");
         assertThat(RunConditions.violated(desired, Lines.NONE))
                 .hasSize(1)

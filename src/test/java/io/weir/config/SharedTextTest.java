@@ -43,7 +43,7 @@ class SharedTextTest {
     }
 
     @Test
-    void a_revision_keeps_comments_and_omits_local_settings() {
+    void the_cluster_wide_configuration_text_keeps_comments_and_omits_node_local_settings() {
         assertThat(shared)
                 .contains(";; The shop.", "; old", ":udp-timeout-sec 40 ; for games")
                 .doesNotContain("api-key", ":revisions");

@@ -58,7 +58,7 @@ class SizesTest {
     }
 
     @Test
-    void a_written_configuration_is_read_back_even_above_the_file_size_limit(@TempDir Path directory)
+    void the_file_size_limit_does_not_apply_to_a_configuration_that_weir_wrote(@TempDir Path directory)
             throws IOException {
         Desired desired = inheriting("/".repeat(45_000));
         Path file = Files.writeString(directory.resolve("running.edn"), ConfigText.compact(desired));
@@ -67,7 +67,7 @@ class SizesTest {
     }
 
     @Test
-    void resolved_addresses_count_once_per_proxy_in_the_heap_estimate() {
+    void the_heap_estimate_counts_the_addresses_of_a_host_name_for_each_proxy_that_uses_it() {
         String proxy =
                 "{:name \"p%d\" :listen {:interfaces [\"eth0\"] :port %<d} :default-target {:host \"web\" :port 80}}";
         Desired desired = ConfigFile.parse("{:proxies " + many(100, proxy::formatted) + "}", "weir.edn");

@@ -46,7 +46,7 @@ class StoredListTest {
     }
 
     @Test
-    void an_embedded_access_list_may_precede_the_configuration_text() {
+    void an_access_list_is_read_even_if_it_is_embedded_before_the_configuration_text() {
         assertThat(allowed(FORMAT_1 + TEXT)).isEqualTo(LIST.all());
     }
 
@@ -62,7 +62,7 @@ class StoredListTest {
     }
 
     @Test
-    void a_damaged_line_or_a_later_format_is_refused() {
+    void an_embedded_list_that_is_damaged_or_has_a_newer_format_is_refused() {
         for (String line : List.of(
                 FORMAT_1.substring(0, FORMAT_1.length() - 9),
                 FORMAT_1.substring(0, 30),

@@ -59,7 +59,7 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void detaching_leaves_nothing_behind_and_restores_what_was_changed() throws Exception {
+    void detaching_removes_programs_pins_and_qdiscs_and_restores_the_sysctls() throws Exception {
         String before = sysctls();
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {

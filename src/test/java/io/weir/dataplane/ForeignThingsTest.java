@@ -69,7 +69,7 @@ class ForeignThingsTest {
         assertThat(namespaces.in("lb", "tc filter show dev front egress"))
                 .contains("pref 7 ")
                 .doesNotContain("pref 22373 ");
-        // The first detach gave up Weir's ownership of the clsact qdisc, so a second detach leaves the qdisc alone.
+        // After the first detach, the clsact qdisc is no longer recorded as Weir's, so a second detach keeps it.
         assertThat(inside(() -> Detach.everythingUnder(pins, TcHook.Kind.FILTER)))
                 .isEmpty();
         assertThat(namespaces.in("lb", "tc qdisc show dev front")).contains("clsact");

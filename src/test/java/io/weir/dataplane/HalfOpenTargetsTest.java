@@ -58,7 +58,8 @@ class HalfOpenTargetsTest {
     private void assertSlowWalksAreFarApart() {
         Map<String, BpfMap> maps = MapSets.open(pins.resolve(AbiCheck.hash()));
         try {
-            // These are the fake clock's values. It is read by the constructor, by each on() call, and after each scan.
+            // The fake clock returns these times in order. HalfOpenTargets reads the clock once in its constructor,
+            // once in each call of on(), and once after each scan of the flow table.
             Iterator<Long> seconds = List.of(0L, 0L, 2L, 2L, 21L, 22L, 24L).iterator();
             HalfOpenTargets slow = new HalfOpenTargets(
                     maps.get(MapShape.FLOWS), new Counters(maps::get), () -> seconds.next() * 1_000_000_000L);

@@ -104,8 +104,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void stale_connection_counters_are_deleted_after_256_target_removals_and_before_an_index_is_reused()
-            throws Exception {
+    void stale_connection_counters_are_deleted_after_256_target_removals_or_on_target_index_reuse() throws Exception {
         inside(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 write(dataplane);
@@ -144,7 +143,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void pin_path_outside_bpffs_or_with_foreign_content_is_refused() throws Exception {
+    void a_pin_path_is_refused_if_it_is_outside_bpffs_or_contains_files_of_another_program() throws Exception {
         assertThatThrownBy(() -> open(settings.withPinPath(Path.of("/tmp/weir-pins"))))
                 .isInstanceOf(DataplaneException.class)
                 .hasMessageContaining("does not lie in a BPF file system");

@@ -184,7 +184,7 @@ class PeerFlowsTest {
                 ShadowTable shadows = dataplane.shadows(() -> PROXIES)) {
             assertThat(dataplane.flowsOn(1)).isZero();
             shadows.put(PEER, List.of(flow(0), flow(2)));
-            assertThat(dataplane.flowsOn(2)).isPositive(); // a target counts as in use until a scan finishes
+            assertThat(dataplane.flowsOn(2)).isPositive(); // counts as in use until the first flow table scan
             Await.until("the other target is known to have none", () -> dataplane.flowsOn(2) == 0);
             assertThat(dataplane.flowsOn(1)).isPositive();
             dataplane.apply(new Write.PutTarget(3, Endpoint.of("10.0.0.3", 8080)));
@@ -294,7 +294,7 @@ class PeerFlowsTest {
         return Endpoint.of(number % 2 == 0 ? "10.0.0.1" : "2001:db8:1::1", 8080);
     }
 
-    /** The number of peers' flows in the table. */
+    /** Returns the number of shadows (replicas of peers' flows) in the flow table. */
     private int shadows() {
         int[] found = {0};
         try (BpfMap flows = BpfMap.open(pin(MapShape.FLOWS))) {

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests crashes during a takeover, in which a new process moves the running data path to new BPF maps. */
+/** Tests crashes during a takeover, in which a new process migrates the running data path's flows to new BPF maps. */
 @LabTest
 class TakeoverTest {
 
@@ -178,7 +178,7 @@ class TakeoverTest {
                     source.read(events::add, 100);
                 }
                 if (change == Change.ABI) {
-                    conversations.remove(4); // this flow ended before the switch, so its event is in the old maps
+                    conversations.remove(4); // this flow ended while the old maps were in use, so its event went there
                 }
                 assertThat(events)
                         .filteredOn(event -> event.what() instanceof RawEvent.End)
@@ -191,8 +191,8 @@ class TakeoverTest {
     }
 
     /**
-     * After the migration steps COPIED and EXPIRY, closes one old and one newly opened connection. Then waits until
-     * both flows have timed out.
+     * If the migration has just finished step COPIED or step EXPIRY, closes one old and one newly opened connection.
+     * Then waits until both flows have timed out.
      */
     private void endAfter(Step step, ServerSocket server, Path before) {
         if (step != Step.COPIED && step != Step.EXPIRY) {
@@ -286,7 +286,7 @@ class TakeoverTest {
     }
 
     @Test
-    void active_flow_table_keeps_its_size_limit_until_the_new_programs_are_attached() throws Exception {
+    void a_new_connection_limit_does_not_apply_until_the_new_programs_are_attached() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
                     .close();
@@ -349,7 +349,10 @@ class TakeoverTest {
         return lab.settings().withMaxConnections(round % 2 == 0 ? 50_000 : 1000);
     }
 
-    /** Runs a migration and simulates a crash, one step later on each call. Returns false if no step was left. */
+    /**
+     * Runs a migration, and simulates a crash one step later than the previous call did. {@code earlier} collects the
+     * steps after which the calls crashed. Returns false if the migration finished without a crash.
+     */
     private boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
         int wanted = earlier.size();
         List<Step> steps = new ArrayList<>();

@@ -156,9 +156,11 @@ class TrafficTest {
     }
 
     /**
-     * The data path ignores packets to addresses outside its VIP filter, so a restart must keep the VIP of an open
-     * connection in that filter. The test forces the restart to rebuild the filter: a wildcard listener first clears
-     * it, to simulate an upgrade from the first release.
+     * The data path ignores packets to addresses that are missing from its VIP filter. After a restart, the filter must
+     * therefore still contain the VIP of every open connection, even if the VIP's listener was removed.
+     *
+     * <p>The test first adds a wildcard listener, which clears the filter. The restart must then rebuild the filter, as
+     * it must after an upgrade from the first release.
      */
     @Test
     void connection_of_a_removed_listener_survives_a_restart() throws Exception {
@@ -197,8 +199,8 @@ class TrafficTest {
                         lab.inside("lb", () -> TrafficLab.reopen(settings.withMaxConnections(20_000)))) {
                     conversation.exchange(4);
                     conversation.hangUp();
-                    // The flows were copied to the resized table. Expiry must remove each of them from the counters
-                    // once.
+                    // The flows were copied to the resized table. When a copied flow expires, the flow counters must
+                    // decrease exactly once.
                     TrafficLab.await(() -> ConfirmedFlows.of(third).isEmpty() && third.flowsOn(1) == 0);
                     assertThat(third.counters().expiry().flows()).isZero();
                 }

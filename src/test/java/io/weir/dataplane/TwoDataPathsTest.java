@@ -119,7 +119,7 @@ class TwoDataPathsTest {
     }
 
     @Test
-    void another_network_namespace_can_locate_a_data_path_but_cannot_disturb_it() throws Exception {
+    void a_process_in_another_network_namespace_can_locate_a_data_path_but_cannot_change_it() throws Exception {
         attach(0, "front0", TcHook.Kind.LINK);
 
         assertOtherNamespaceLearnsWhereItIsAttached();
@@ -175,7 +175,7 @@ class TwoDataPathsTest {
     }
 
     @Test
-    void data_path_of_a_deleted_network_namespace_is_taken_over() throws Exception {
+    void a_data_path_can_be_attached_again_after_its_network_namespace_was_deleted() throws Exception {
         attach(0, "front0", TcHook.Kind.LINK);
         namespaces.remove("lb");
         namespaces.make("lb");

@@ -100,7 +100,7 @@ class SchedulerTest {
      * as namespaces, so the test checks an inheritable thread-local instead.
      */
     @Test
-    void a_task_runs_on_a_platform_thread_that_inherits_from_the_submitting_thread() {
+    void a_task_runs_on_a_platform_thread_created_by_the_submitting_thread() {
         InheritableThreadLocal<String> parent = new InheritableThreadLocal<>();
         CompletableFuture<String> seen = new CompletableFuture<>();
         scheduler.every("earlier", SHORT, () -> {});

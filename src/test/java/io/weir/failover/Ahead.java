@@ -5,8 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds command lines for the test client and server. They simulate separate hosts, so their priority is above other
- * processes but below keepalived. Each gets its own JVM, because a JVM pause stops all threads.
+ * Builds command lines for the test client and server. They simulate separate hosts, which other processes could not
+ * delay, so they run at a raised priority. Only keepalived has a higher priority. Each runs in its own JVM, because a
+ * JVM pause stops all threads.
  */
 final class Ahead {
 

@@ -22,8 +22,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Records when a host gets the VIP, as its kernel reports it. A process with real-time priority takes the timestamp,
- * using the same clock as the drill's events.
+ * Records the time at which the VIP is added to a host, as the host's kernel reports it. A process with real-time
+ * priority takes the timestamp. It uses the same clock as the failover test does for the faults that it injects.
  */
 final class Arrivals implements AutoCloseable {
 

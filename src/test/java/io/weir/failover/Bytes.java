@@ -9,7 +9,10 @@ import java.util.Random;
  */
 final class Bytes {
 
-    /** A prime, so that two streams rarely have the same bytes. */
+    /**
+     * The length of the byte pattern that all streams repeat. Each stream starts at its own offset in the pattern. The
+     * length is a prime, so that two streams rarely get the same offset.
+     */
     private static final int PERIOD = 65_521;
 
     /** The maximum number of bytes that are written or compared at once. */

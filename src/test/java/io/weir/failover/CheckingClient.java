@@ -52,12 +52,12 @@ public final class CheckingClient implements AutoCloseable {
         ask("open " + connections);
     }
 
-    /** Starts a measurement, just before an event. */
+    /** Starts a measurement. Call this just before causing the failure under test. */
     public void mark() {
         ask("mark");
     }
 
-    /** Records the time of the event. Connections established before that time are included in the results. */
+    /** Records when the failure under test occurred. The results include all connections established before then. */
     public void struck(Instant time) {
         ask("struck " + time);
     }

@@ -37,12 +37,12 @@ public final class Connections {
      */
     private static final int AT_ONCE = 8;
 
-    /** How many out of every ten connections are busy. Most of the others are idle. */
+    /** How many of every ten long-lived connections send requests continuously. See {@link Kind#BUSY}. */
     private static final int BUSY = 1;
 
     private static final int PUSH = 1;
 
-    /** File descriptors reserved for short connections. */
+    /** The maximum number of short-lived connections that are open at once. Each takes a file descriptor. */
     private static final int YOUNG = 8000;
 
     private static final long LONGEST_LIFE = TimeUnit.SECONDS.toNanos(10);
@@ -116,8 +116,9 @@ public final class Connections {
     }
 
     /**
-     * Opens the connections that were due at the previous timer tick. The delay of one tick avoids running out of file
-     * descriptors: a tick may close thousands of sockets, and Java frees them only at the next select.
+     * Opens the connections that were due at the previous timer tick. A tick may close thousands of sockets, but Java
+     * frees their file descriptors only at the next select. Opening new connections one tick late therefore avoids
+     * running out of descriptors.
      */
     private void open(long last, long now) {
         for (int i = 0; i < AT_ONCE && !vacant.isEmpty(); i++) {
@@ -134,14 +135,15 @@ public final class Connections {
             Talk talk = talk(Kind.YOUNG, now);
             young.add(talk);
             survey.attempted(talk);
-            // Count the lifetime from the scheduled start. Otherwise late starts could raise the number of short
-            // connections above YOUNG.
+            // Count the lifetime from the scheduled start, not the actual one. Otherwise a connection that opens late
+            // would also close late, and more than YOUNG short-lived connections could be open at once.
             room.wheel().at(nextYoung + lifetime(), _ -> retire(talk));
         }
     }
 
     private static Kind kindOf(int number) {
-        int place = number / 2 % 10; // halved because consecutive connections alternate between the address families
+        // Connections alternate between IPv4 and IPv6. Dividing by 2 gives both families the same mix of kinds.
+        int place = number / 2 % 10;
         return place < BUSY ? Kind.BUSY : place < BUSY + PUSH ? Kind.PUSH : Kind.IDLE;
     }
 
@@ -155,7 +157,7 @@ public final class Connections {
         return Math.min(LONGEST_LIFE, YOUNG * TimeUnit.SECONDS.toNanos(1) / perSecond);
     }
 
-    /** Closes old connections, but not those that are part of a measurement. */
+    /** Closes a short-lived connection at the end of its lifetime, unless the current measurement includes it. */
     private void retire(Talk talk) {
         if (!survey.wants(talk)) {
             talk.end();

@@ -70,8 +70,8 @@ public final class Drill implements AutoCloseable {
         this.rack = new Rack(prefix, hosts);
         try {
             this.directory = Files.createTempDirectory(Leftovers.ownName(prefix) + "-drill");
-            // Start the server before the nodes. Otherwise its health check would fail at first, and the nodes would
-            // then ramp its weight up at different times.
+            // Start the server before the nodes. Otherwise the server would fail its first health checks, and each node
+            // would then begin the server's slow start at a different time.
             this.server = DrillServer.start(rack);
             for (Place place : rack.places()) {
                 nodes.put(place, Node.on(rack, place, directory, maker));
@@ -121,7 +121,7 @@ public final class Drill implements AutoCloseable {
      * Opens the long-lived connections, starts the short ones, and waits until the traffic is steady.
      *
      * @param each the normal number of new connections per second
-     * @param before the number of new connections in the last second before an event; raised to {@code each} if lower
+     * @param before the burst rate, used in the last second before each measurement; at least {@code each} is used
      */
     public void fill(int connections, int each, int before) {
         client.hold(connections);
@@ -135,7 +135,7 @@ public final class Drill implements AutoCloseable {
         LockSupport.parkNanos(CALM.toNanos());
     }
 
-    /** Starts a measurement, after raising the rate of new connections for one second if a burst is configured. */
+    /** Starts a measurement. If a burst is configured, first opens connections at the burst rate for one second. */
     private void mark() {
         if (burst > perSecond) {
             client.openEach(burst);
@@ -193,7 +193,7 @@ public final class Drill implements AutoCloseable {
         };
     }
 
-    /** Measures during an action that should not move the VIP. The result's move time is NaN. */
+    /** Runs an action that should not move the VIP, and measures the effect. {@code movedMillis} is NaN. */
     public Result watch(Duration watch, Runnable what) {
         long before = Resent.forNeed(rack);
         mark();

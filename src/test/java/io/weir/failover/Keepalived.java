@@ -82,9 +82,10 @@ public final class Keepalived implements AutoCloseable {
     }
 
     /**
-     * Removes the leftovers of a killed keepalived and starts a new one. Logging to syslog is off: without a syslog
-     * daemon, messages go to the console, and a serial console blocks a processor for tens of milliseconds just when
-     * the VIPs move.
+     * Removes the addresses and PID files of a killed keepalived, and starts a new one.
+     *
+     * <p>Logging to syslog is off, because without a syslog daemon the messages would go to the console. Writing to a
+     * serial console blocks a CPU for tens of milliseconds, which would delay the failover.
      */
     public void start() {
         clean();

@@ -53,7 +53,7 @@ public record MachineState(String load, long ticks, long idle, long steal, long 
         return 100.0 * (to - from) / Math.max(1, later.ticks - ticks);
     }
 
-    /** Describes the difference to a later state. */
+    /** Returns a one-line summary of the CPU load between this snapshot and a later one. */
     String words(MachineState later) {
         return String.format(
                 "machine: load %s, busy %.0f %%, steal %.0f %%, ksoftirqd waited %d ms",

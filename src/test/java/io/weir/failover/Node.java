@@ -17,7 +17,7 @@ public final class Node implements AutoCloseable {
     private final Balancer balancer;
     private final Keepalived keepalived;
 
-    /** Creates the load balancer of a host. {@code files} is a directory for it. */
+    /** Creates the load balancer of a host. {@code files} is the directory for the load balancer's files. */
     public interface Maker {
         Balancer make(Rack rack, Place place, Path files);
     }
@@ -77,7 +77,7 @@ public final class Node implements AutoCloseable {
         signal("CONT", processes());
     }
 
-    /** Stops keepalived by SIGTERM, so that it hands over. */
+    /** Stops keepalived with SIGTERM, so that it hands the VIPs over to another node. */
     Instant retire() {
         return signal("TERM", keepalived.processes().stream());
     }

@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Describes what happened to the test client's connections during a measurement.
+ * Describes what happened to the test client's connections during a measurement. Each measurement covers one event,
+ * such as the failure of a node.
  *
  * @param held the results of the connections that were open before the event, by group
  * @param fresh the results of the connections that were opened during the measurement
@@ -21,7 +22,7 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         PUSH,
         /** Connections opened between 1 s and 0.1 s before the measurement started. */
         YOUNG,
-        /** Connections that were opened before the event, but at most 0.1 s before the measurement started. */
+        /** Connections opened between 0.1 s before the start of the measurement and the failover event. */
         YOUNGEST
     }
 
@@ -35,7 +36,7 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         return held.getOrDefault(group, new Held(0, 0, 0, List.of()));
     }
 
-    /** Returns the number of connections that were open before the event. */
+    /** Returns the number of connections that were open before the failover event. */
     public long total() {
         return held.values().stream().mapToLong(Held::total).sum();
     }
@@ -50,7 +51,7 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
     }
 
     /**
-     * The results of a group of connections that were open before the event.
+     * The results of a group of connections that were open before the failover event.
      *
      * @param total the number of connections in the group
      * @param broken how many connections were reset, were closed early, or received wrong bytes
@@ -86,7 +87,7 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
      */
     public record Fresh(long attempts, long failed, long broken, double refusedMillis, double slowestMillis) {}
 
-    /** Converts to milliseconds in ascending order. */
+    /** Converts durations from nanoseconds to milliseconds, and sorts them in ascending order. */
     static List<Double> millis(long[] nanos) {
         return Arrays.stream(nanos).sorted().mapToObj(stall -> stall / 1e6).toList();
     }

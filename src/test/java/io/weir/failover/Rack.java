@@ -181,8 +181,8 @@ public final class Rack implements AutoCloseable {
 
     /**
      * Adds a router between the client and the VIPs. It is 192.0.2.1 on the client network and the gateway on the
-     * backend network. Also moves the second backend address to a separate host, so that a packet sent to the wrong
-     * backend breaks its connection.
+     * backend network. Also moves the second backend address to a host of its own. A packet that is sent to the wrong
+     * backend then reaches a host that does not know the connection, so the test notices the error.
      */
     void route() {
         host(ROUTER, 1);
@@ -194,7 +194,7 @@ public final class Rack implements AutoCloseable {
                         + " sysctl -qw net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.eth1.rp_filter=0;"
                         + " ip addr add 192.0.2.1/24 dev eth0; ip addr add 2001:db8::1/64 dev eth0;"
                         + " ip addr add " + GATEWAY + "/24 dev eth1; ip addr add " + GATEWAY6 + "/64 dev eth1");
-        // The client shares a switch with the nodes, so it must not learn a direct route that bypasses the router.
+        // Ignore ICMP redirects. The client shares a switch with the nodes, and would otherwise bypass the router.
         in(
                 CLIENT,
                 "sysctl -qw net.ipv4.conf.all.accept_redirects=0 net.ipv4.conf.eth0.accept_redirects=0 net.ipv6.conf.eth0.accept_redirects=0;"
@@ -208,7 +208,7 @@ public final class Rack implements AutoCloseable {
                         + GATEWAY + "; ip route add default via " + GATEWAY6);
     }
 
-    /** Routes both directions through the host that has the VIP by VRRP. */
+    /** Undoes {@link #spread}: traffic in both directions again goes through the VRRP master. */
     void gather() {
         in(CLIENT, "ip route del " + VIP + "; ip -6 route del " + VIP6);
         in(BACKEND, "ip route replace default via " + GATEWAY + "; ip -6 route replace default via " + GATEWAY6);

@@ -2,7 +2,7 @@ package io.weir.failover;
 
 import java.util.stream.Stream;
 
-/** Counts lost packets by TCP's retransmissions. */
+/** Estimates packet loss by counting TCP retransmissions. */
 public final class Resent {
 
     private Resent() {}

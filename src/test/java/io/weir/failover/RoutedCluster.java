@@ -84,7 +84,10 @@ public final class RoutedCluster implements AutoCloseable {
         return Path.of("/sys/fs/bpf", Leftovers.ownName(rack.prefix()) + "-" + place.role());
     }
 
-    /** Sets up a node. Only the paths in its files are changed, because all nodes share one disk here. */
+    /**
+     * Runs {@code weir setup} for a node. Then changes the paths in the generated files, because all nodes of the test
+     * share one file system.
+     */
     private void setUp(Place place) {
         Path home = home(place.role());
         String peers = rack.others(place).stream()
@@ -116,7 +119,10 @@ public final class RoutedCluster implements AutoCloseable {
         }
     }
 
-    /** Starts BIRD with a high priority. Real hosts have their own processors, so other work must not delay BFD. */
+    /**
+     * Starts BIRD with real-time priority. The test's hosts share the CPUs, so their load could otherwise delay BFD
+     * packets. Real hosts have their own CPUs.
+     */
     private BackgroundProcess bird(String role, Path file) {
         Run.command("mkdir", "-p", home(role).toString());
         return BackgroundProcess.start(
@@ -254,6 +260,6 @@ public final class RoutedCluster implements AutoCloseable {
         Stream.of(daemons.values(), birds.values(), others).flatMap(Collection::stream).toList().parallelStream()
                 .forEach(BackgroundProcess::close);
         rack.close();
-        Leftovers.remove(Leftovers.ownName(rack.prefix())); // also removes the pins, which the next cluster would adopt
+        Leftovers.remove(Leftovers.ownName(rack.prefix())); // else the next cluster would reuse the pinned BPF maps
     }
 }

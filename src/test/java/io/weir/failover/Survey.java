@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Records the connections at the start of a measurement, and what happens to them afterwards. Use only on the client's
- * thread.
+ * Lists the connections that are open when a failover measurement starts, and records what happens to them afterwards.
+ * Use this class only on the client's thread.
  */
 final class Survey {
 
@@ -69,8 +69,8 @@ final class Survey {
     }
 
     /**
-     * Records the time of the event. The measurement then includes all connections that were established before that
-     * time, even if they broke later.
+     * Records the time at which the fault was injected. The measurement then includes all connections that were
+     * established before that time, even if they broke later.
      */
     boolean struck(long at) {
         Map<Boolean, List<Talk>> before = attempts.stream()
@@ -88,7 +88,7 @@ final class Survey {
         }
     }
 
-    /** Records a pause of the client itself. */
+    /** Records the duration of one iteration of the client's event loop, to reveal stalls of the client itself. */
     void paused(long nanos) {
         longestPause = Math.max(longestPause, nanos);
     }
@@ -118,7 +118,10 @@ final class Survey {
         return talk.kind() == Kind.IDLE || talk.kind() == Kind.YOUNG ? probed : since;
     }
 
-    /** Ends the measurement and returns its results. A connection that got no answer is counted as silent. */
+    /**
+     * Ends the measurement and returns its results. A connection that is still waiting for overdue data is counted as
+     * "silent".
+     */
     Outcome tell(long now, int perSecond) {
         Map<Group, Held> held = new EnumMap<>(Group.class);
         Map<String, Long> failures = new HashMap<>();

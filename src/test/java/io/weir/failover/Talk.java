@@ -27,7 +27,7 @@ final class Talk {
         IDLE,
         /** The connection only receives data, which the server sends at a fixed interval. */
         PUSH,
-        /** The connection behaves like {@link #IDLE}, but is short-lived. Such connections are opened continuously. */
+        /** The connection sends one request and closes soon after. New connections of this kind open continuously. */
         YOUNG
     }
 

@@ -47,7 +47,10 @@ public final class WeirBalancer implements Balancer {
         this(rack, place, files, UnaryOperator.identity());
     }
 
-    /** A balancer in full NAT. Its source addresses are the backend-side addresses that move with the VIPs. */
+    /**
+     * Creates a full-NAT balancer. It uses the backends' gateway addresses as its source addresses. On failover, those
+     * addresses move to the new master together with the VIPs.
+     */
     public static WeirBalancer inFullNat(Rack rack, Place place, Path files) {
         return new WeirBalancer(rack, place, files, WeirBalancer::fullNat);
     }
@@ -188,7 +191,7 @@ public final class WeirBalancer implements Balancer {
         end();
         Path namespace = rack.path(place.role());
         try {
-            if (Files.exists(namespace)) { // a host that was powered off has none
+            if (Files.exists(namespace)) { // a powered-off host has no network namespace
                 DirectCommands.run(namespace, pins, node -> node.detach(true));
             }
         } catch (CommandFailure failed) {

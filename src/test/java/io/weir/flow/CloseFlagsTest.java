@@ -68,7 +68,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void idle_flows_are_probed_once_after_a_peer_reconnects() {
+    void idle_connections_are_checked_for_liveness_once_after_a_peer_reconnects() {
         nodes.carry(owner, 1);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertThat(owner.tables.probeRequests).isEqualTo(1);
@@ -90,7 +90,7 @@ class CloseFlagsTest {
                 head, List.of(new FlowFrame.Change(true, Flows.numbered(1).withCloseFlags(BOTH_FINS))));
         byte[] expected = HexFormat.of().parseHex(HexFormat.of().formatHex(FlowFrameWriter.write(open)) + "03");
         expected[0] = 6;
-        expected[expected.length - 20] = 32; // sets the first byte of the flow's 20-byte record
+        expected[expected.length - 20] = 32; // the flags byte of the flow's 20-byte record; 32 means "has close flags"
 
         assertThat(FlowFrameWriter.write(closed)).isEqualTo(expected);
         assertThat(FlowFrameReader.read(expected)).isEqualTo(closed);

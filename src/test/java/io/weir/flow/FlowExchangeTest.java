@@ -39,7 +39,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void idle_flows_are_probed_only_after_they_are_replicated_to_a_new_peer() {
+    void idle_connections_are_probed_only_after_a_new_peer_has_received_their_flows() {
         nodes.run(Duration.ofSeconds(1));
         nodes.carry(one, 100);
         long before = one.tables.probeRequests;
@@ -147,7 +147,8 @@ class FlowExchangeTest {
             assertThat(two.exchange.isInSync()).isTrue();
             one.close(1);
         }
-        assertThat(nodes.status(two).malformed()).isEqualTo(1); // the empty frame simulates a lost frame
+        // Of the two damaged frames, only the first is malformed. The empty frame simulates a lost frame.
+        assertThat(nodes.status(two).malformed()).isEqualTo(1);
     }
 
     @Test
@@ -316,7 +317,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void replicated_flows_change_owner_when_their_owner_disables_replication() {
+    void flows_return_to_their_previous_owner_when_the_current_owner_disables_replication() {
         SideBySide.Node third = nodes.add("lb-3");
         nodes.carry(one, 3_000);
         IntStream.range(0, 3_000).forEach(two::packet);

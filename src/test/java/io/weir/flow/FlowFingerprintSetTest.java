@@ -119,7 +119,7 @@ class FlowFingerprintSetTest {
     }
 
     @Test
-    void the_digest_differs_when_two_flows_of_a_bucket_change_or_swap_their_targets() {
+    void target_changes_of_two_flows_in_one_hash_bucket_do_not_cancel_out_in_the_digest() {
         List<FlowRecord> two = IntStream.range(0, 200_000)
                 .mapToObj(Flows::numbered)
                 .filter(flow -> FlowFingerprint.bucket(FlowFingerprint.of(flow, SECRET)) == 7)
@@ -189,7 +189,7 @@ class FlowFingerprintSetTest {
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
             long sum = FlowFingerprint.of(bucket.get(i), SECRET)
-                    | 1; // with bit 0 set, only an even number of values can XOR to zero
+                    | 1; // every value is odd, so a subset that XORs to zero has an even size
             BitSet of = new BitSet();
             of.set(i);
             while (sum != 0 && sums[Long.numberOfTrailingZeros(sum)] != 0) {

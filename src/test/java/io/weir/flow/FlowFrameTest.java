@@ -142,7 +142,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void the_frame_that_announces_disabled_replication_must_have_a_zero_header() {
+    void a_replication_disabled_frame_is_refused_if_its_header_is_not_zero() {
         byte[] bytes = FlowFrameWriter.write(FlowFrame.Silence.FRAME);
         bytes[2] = 1;
 

@@ -128,7 +128,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_gets_a_copy_of_an_active_flow_after_its_own_entry_times_out() {
+    void a_node_whose_flow_times_out_gets_a_replica_from_the_peer_that_still_forwards_the_flow() {
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
         two.packet(1);
@@ -171,7 +171,7 @@ class FlowOwnersTest {
     @Test
     void a_survivor_eventually_takes_over_all_unclaimed_flows_of_a_dead_node() {
         nodes.carry(one, 100);
-        nodes.kill(one, Set.of(two.id, new NodeId("lb-3"))); // lb-3 does not exist, so its share stays unclaimed
+        nodes.kill(one, Set.of(two.id, new NodeId("lb-3"))); // the fake lb-3 never takes over its half of the flows
         nodes.run(Duration.ofSeconds(1));
         assertThat(two.tables.own).hasSizeBetween(20, 80);
 
@@ -226,7 +226,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void the_flows_of_a_departed_node_are_divided_after_30_seconds() {
+    void peers_divide_the_flows_of_a_node_30_seconds_after_it_leaves_the_cluster() {
         SideBySide.Node three = nodes.add("lb-3");
         nodes.carry(one, 1_000);
         nodes.leave(one);

@@ -32,7 +32,7 @@ class FlowSimulationTest {
     }
 
     @Test
-    void replication_converges_if_some_nodes_do_not_support_spliced_flows() {
+    void replication_converges_if_some_nodes_cannot_replicate_sni_routed_flows() {
         Seed.times(CASES / 2, FlowSimulationTest::mixedStorm);
     }
 
@@ -47,11 +47,14 @@ class FlowSimulationTest {
     }
 
     @Test
-    void flows_of_a_departed_node_are_taken_over_once_even_if_survivors_restart() {
+    void each_flow_of_a_stopped_node_gets_one_new_owner_even_if_other_nodes_restart() {
         Seed.times(CASES, FlowSimulationTest::departure);
     }
 
-    /** Compares the next random number after two runs. It would almost surely differ if the runs had diverged. */
+    /**
+     * Runs each seed twice, then draws one more random number from each run. Runs that had diverged would almost surely
+     * draw different numbers.
+     */
     @Test
     void the_same_seed_gives_the_same_simulation() {
         long first = Seed.pick();

@@ -66,7 +66,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void a_sync_check_waits_for_a_running_repair_to_end() {
+    void a_comparison_requested_during_a_flow_transfer_reports_in_sync_only_after_the_transfer() {
         syncEmptyTable();
         receive(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
         assertThat(stream.isInSync()).isTrue();
@@ -85,7 +85,8 @@ class IncomingStreamTest {
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
         assertThat(answers).isEmpty();
-        receive(new FlowFrame.Changes(head(), List.of())); // the peer may have restarted with replication on
+        // The peer sends changes after all, as it might after a restart with replication enabled.
+        receive(new FlowFrame.Changes(head(), List.of()));
         assertThat(stream.isInSync()).isTrue();
         assertThat(answers).singleElement().isInstanceOf(FlowFrame.Again.class);
 
@@ -116,7 +117,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void only_frames_of_the_initial_sync_count_as_progress() {
+    void the_sync_progress_counter_stops_increasing_after_the_initial_sync() {
         begin();
         open(1);
         open(1);
@@ -132,7 +133,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void received_flows_count_as_progress_across_stream_restarts() {
+    void the_sync_progress_counter_keeps_counting_when_the_peer_restarts_its_stream() {
         for (int attempt = 0; attempt < 20; attempt++) {
             begin();
             open(1);

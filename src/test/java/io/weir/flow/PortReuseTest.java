@@ -21,8 +21,8 @@ class PortReuseTest {
     private final SideBySide.Node other = nodes.add("lb-3");
 
     /**
-     * Opens two connections with the same 5-tuple on different nodes, then makes the first node report its stale
-     * connection again. Returns the node with the newer connection, which is offline at that point.
+     * Opens two connections with the same 5-tuple, the older on lb-3 and the newer on lb-2. Then lb-2 goes offline, and
+     * lb-3 reports the older connection again. Returns lb-2.
      */
     private SideBySide.Node openLater() {
         other.open(1, EARLIER);
@@ -51,7 +51,7 @@ class PortReuseTest {
     }
 
     @Test
-    void a_node_fetches_the_older_connection_again_when_a_newer_one_with_its_5_tuple_ends() {
+    void a_node_fetches_the_older_of_two_connections_with_the_same_5_tuple_after_the_newer_ends() {
         SideBySide.Node two = openLater();
         two.close(1);
         nodes.start(two, true);

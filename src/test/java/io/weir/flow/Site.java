@@ -52,7 +52,7 @@ final class Site {
         long lastPacket;
         boolean over;
 
-        /** Whether the connection was reset because a node still lacked its flow after the allowed replication lag. */
+        /** Whether the connection was reset because it reached a node to which its flow was not replicated in time. */
         boolean reset;
 
         Conversation(Key key, Way way, long opened) {
@@ -73,7 +73,11 @@ final class Site {
         this(world, nodes, timeout, lagMs, Set.of());
     }
 
-    /** @param earlier the nodes that simulate an older version, which cannot replicate spliced (SNI-routed) flows */
+    /**
+     * Creates a simulated cluster in which some nodes run an older version.
+     *
+     * @param earlier the nodes with the older version, which cannot replicate SNI-routed flows
+     */
     Site(World world, int nodes, Duration timeout, int lagMs, Set<NodeId> earlier) {
         this.earlier = earlier;
         this.world = world;
@@ -224,8 +228,9 @@ final class Site {
     }
 
     /**
-     * Picks a target for a new connection, and makes some TCP connections spliced (SNI-routed). All spliced connections
-     * get the same target, to test that replication tells them apart by their sequence offsets alone.
+     * Picks a target for a new connection. Some TCP connections are simulated as SNI-routed, so they have a TCP
+     * sequence offset. These connections all get the same target, which forces replication to tell them apart by the
+     * offset.
      */
     private Way way(NodeId node, Key key) {
         if (key.protocol() == Protocol.TCP

@@ -28,7 +28,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void an_older_node_receives_no_spliced_flows_until_it_is_upgraded() {
+    void an_older_node_receives_no_sni_routed_flows_until_it_is_upgraded() {
         one.open(1);
         one.splice(2, -7);
         assertEarlierHoldsWithoutRepair(1);
@@ -44,7 +44,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void spliced_flows_count_as_unreplicated_if_no_peer_supports_them() {
+    void sni_routed_flows_count_as_unreplicated_if_no_peer_supports_them() {
         one.open(1);
         one.splice(2, 7);
         nodes.run(MOMENT);
@@ -65,7 +65,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void replacing_a_plain_flow_by_a_spliced_one_or_vice_versa_needs_no_resync() {
+    void replacing_a_plain_flow_by_an_sni_routed_flow_or_vice_versa_needs_no_resync() {
         one.open(1);
         nodes.run(MOMENT);
         one.tables.own.clear();
@@ -77,7 +77,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void an_older_node_needs_no_resync_when_a_spliced_flow_replaces_one_of_its_flows() {
+    void replacing_a_flow_of_an_older_node_by_an_sni_routed_flow_causes_no_resync() {
         earlier.open(1);
         nodes.run(MOMENT);
         one.splice(1, 7);
@@ -93,7 +93,9 @@ class SplicedFlowsTest {
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
-        nodes.relink(one, earlier); // triggers a table scan, so node one's digest includes the change
+        // Reconnecting makes node one scan its flow table. Its digest (the checksums that it sends to peers) then
+        // includes the new offset.
+        nodes.relink(one, earlier);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);
     }

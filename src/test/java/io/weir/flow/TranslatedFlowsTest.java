@@ -92,12 +92,12 @@ class TranslatedFlowsTest {
     }
 
     @Test
-    void the_digest_detects_a_replicated_flow_with_a_wrong_source_port() {
+    void flow_table_checksums_detect_a_replicated_flow_with_a_wrong_source_port() {
         open(1, Flows.numbered(1), 2001, false);
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         Way other = open(1, Flows.numbered(1), 2002, false);
-        nodes.relink(one, first); // triggers a table scan, so node one's digest includes the change
+        nodes.relink(one, first); // reconnecting makes node one rescan its flows and update its checksums
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
 
         assertThat(two.tables.way(SideBySide.key(1))).contains(other);

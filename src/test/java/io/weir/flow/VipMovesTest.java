@@ -27,7 +27,7 @@ class VipMovesTest {
     }
 
     @Test
-    void a_new_vrrp_master_takes_over_connections_after_a_delay_and_skips_closed_ones() {
+    void a_new_vrrp_master_takes_over_only_the_open_connections_after_a_delay() {
         master.setCloseFlags(0, new CloseFlags(CloseFlags.CLIENT_FIN));
         master.setCloseFlags(1, new CloseFlags(CloseFlags.RESET));
         hasAddresses(backup, VIP);

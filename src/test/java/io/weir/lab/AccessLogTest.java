@@ -107,8 +107,9 @@ class AccessLogTest {
         JsonNode datagrams = line(web);
         assertThat(datagrams.path("protocol").asText()).isEqualTo("udp");
         assertThat(datagrams.path("ended").asText()).isEqualTo("timeout");
-        // The exact counts vary: counting starts when the first datagram after an answer confirms the flow, and the
-        // client may resend a datagram.
+        // The exact packet counts vary for two reasons. First, counting starts only when the flow is confirmed, that
+        // is, when the client sends a datagram after the server's first reply. Second, the client may resend a
+        // datagram.
         int questions = datagrams.path("packets-to-target").asInt();
         int answers = datagrams.path("packets-to-client").asInt();
         assertThat(questions).isPositive();

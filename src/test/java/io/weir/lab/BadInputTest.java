@@ -85,7 +85,8 @@ class BadInputTest {
 
         Program node = weir.begin(site.desired(Settings.DEFAULT.withXdpMode(mode), 100));
 
-        if (mode == XdpMode.AUTO) { // on a veth, auto attaches by TC, which works beside the other XDP program
+        // On a veth, the mode AUTO uses the TC hook, so it does not conflict with the existing XDP program.
+        if (mode == XdpMode.AUTO) {
             node.await(line -> line.contains(" ready: "));
             assertThat(weir.attachedAs("front")).isEqualTo("tc");
             node.stop();

@@ -30,7 +30,7 @@ class BgpTest {
     private static final Duration WATCH = Duration.ofMillis(500);
 
     @Test
-    void bgp_announcements_depend_on_standby_and_target_health_but_not_on_the_weir_process() throws Exception {
+    void bgp_routes_are_withdrawn_on_standby_or_target_failure_but_not_when_weir_is_killed() throws Exception {
         try (RoutedCluster cluster = started("dsr", 2, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             assertThat(cluster.weir(ONE, "status"))
@@ -120,7 +120,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void full_NAT_connections_survive_route_changes_if_their_source_address_is_on_a_running_node() throws Exception {
+    void full_NAT_connections_survive_rerouting_while_the_node_that_opened_them_is_running() throws Exception {
         try (RoutedCluster cluster = started("full-nat", 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             long ofOne = cluster.rack()
@@ -143,7 +143,7 @@ class BgpTest {
             Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
-                    .isCloseTo(CONNECTIONS - ofOne, within(4L)); // the node's count may include health checks
+                    .isCloseTo(CONNECTIONS - ofOne, within(4L)); // ofOne may include health check connections
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
                     outcome.survivors(), outcome.total(), ofOne);
@@ -152,7 +152,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void a_node_stays_in_service_if_its_peer_lacks_a_target_that_open_connections_use() throws Exception {
+    void standby_is_refused_if_the_peer_lacks_a_target_that_has_open_connections() throws Exception {
         try (RoutedCluster cluster = started("dsr", 2, ONE);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             client.hold(CONNECTIONS);

@@ -154,8 +154,9 @@ class ChangeStormTest {
         }
 
         /**
-         * Opens a connection from a client port that is not in use. The kernel might choose the same client port for
-         * two listeners. If both listeners shared a server, that server could not tell the two connections apart.
+         * Opens a connection from a client port that no other connection uses. The test picks the port itself, because
+         * the kernel might use one client port for connections to two listeners. If both connections reached the same
+         * server, the server could not tell them apart.
          */
         private Optional<Visit> open(int port) throws IOException {
             int then = ledger.now(port);
@@ -193,7 +194,7 @@ class ChangeStormTest {
             }
         }
 
-        /** Describes a connection that failed or broke, for the error message. */
+        /** Builds the test's failure message for a connection that could not be opened, or that broke later. */
         private String evidence(int port, int clientPort, int then) {
             StringBuilder text = new StringBuilder("from port %d to port %d; servers allowed since: %s"
                     .formatted(clientPort, FIRST_PORT + port, Integer.toBinaryString(ledger.allowedSince(port, then))));

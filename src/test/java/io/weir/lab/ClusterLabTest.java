@@ -243,8 +243,9 @@ class ClusterLabTest {
     }
 
     /**
-     * Whether the nodes are in sync and hold two replicated connections in total. Either node may own a connection,
-     * because an idle connection moves to the node that receives the answer to a TCP probe.
+     * Whether the nodes are in sync and hold two replicated connections in total. The sum is checked because a
+     * connection can change its owner: Weir sends keepalive probes on idle connections, and the node that receives the
+     * answer takes the connection over.
      */
     private static boolean haveBothConnections() {
         JsonNode first = get(1, "cluster/sync");
@@ -260,7 +261,7 @@ class ClusterLabTest {
     @Test
     @Order(4)
     @Tag("slow")
-    void replicated_connections_are_dropped_if_their_node_restarts_without_connection_sync() throws Exception {
+    void a_peer_discards_its_replicas_when_their_owner_restarts_with_connection_sync_disabled() throws Exception {
         String keeping = config(1).replace(":on-stop :detach", ":on-stop :keep");
         assertThat(new Weir(node(1), "lb-1").reload(keeping).status()).isZero();
         try (Conversation conversation = Conversation.tcp(client, VIP, 80)) {
@@ -319,7 +320,7 @@ class ClusterLabTest {
     @Test
     @Order(6)
     @Tag("slow")
-    void connections_fail_over_to_a_peer_whose_own_process_is_dead() throws Exception {
+    void connections_fail_over_to_a_peer_even_if_its_weir_process_was_down_when_the_owner_died() throws Exception {
         node(1).run("ip link set eth0 up");
         startAgain(1);
         try (Conversation talking = Conversation.tcp(client, VIP, 80);

@@ -25,7 +25,7 @@ final class ControlSite implements AutoCloseable {
     private final Site site;
     private final Weir weir;
 
-    /** How far the ports of the listener and the servers are above those of the site. */
+    /** The amount added to the {@link Site}'s default ports to get the ports of this listener and its servers. */
     private final int portOffset;
 
     private final List<Backend> servers = new ArrayList<>();
@@ -144,7 +144,7 @@ final class ControlSite implements AutoCloseable {
         return answers;
     }
 
-    /** Opens connections until the weights are as expected. Returns how many were not answered. */
+    /** Opens connections until the node reports these target weights. Returns how many connections got no answer. */
     int askUntilWeightsAre(Integer... weights) {
         int[] unanswered = {0};
         Await.until("the weights are " + List.of(weights), () -> {

@@ -14,7 +14,7 @@ import java.util.concurrent.Future;
 /** Opens many TCP connections or UDP flows from one host, a few at a time. */
 final class Crowd {
 
-    /** The number of parallel attempts: enough to overlap, and few enough for two processors. */
+    /** How many connections are opened in parallel. The number is small, so that two CPUs can handle the load. */
     private static final int AT_ONCE = 8;
 
     private Crowd() {}

@@ -70,7 +70,7 @@ class DetachTest {
     }
 
     @Test
-    void detach_is_refused_while_the_host_has_vrrp_vips_whether_or_not_weir_runs() throws Exception {
+    void detach_is_refused_while_the_host_holds_vrrp_vips_even_if_weir_is_stopped() throws Exception {
         try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
             Weir weir = new Weir(site.balancer(), "weir");
             Path fifo = site.balancer().lab().file("vrrp");

@@ -163,7 +163,7 @@ class DiagnosisTest {
 
     @Test
     @Order(6)
-    void explain_predicts_the_next_connection_if_the_previous_one_on_the_port_has_closed() throws IOException {
+    void explain_predicts_the_target_when_a_client_reuses_the_port_of_a_closed_connection() throws IOException {
         for (int round = 0; round < 4; round++) {
             JsonNode answer = explain(Site.CLIENT_V4 + ":25000", "86");
             assertThat(answer.path("state").asText("none")).isEqualTo(round == 0 ? "none" : "closed");

@@ -62,7 +62,7 @@ class DirectReturnChoiceTest {
     }
 
     @Test
-    void least_connections_and_drains_count_open_connections_in_direct_return() throws IOException {
+    void direct_server_return_counts_open_connections_for_least_connections_and_for_draining() throws IOException {
         office.run(PROXIES, ":admin-api {:enabled true} :load-balancing {:algorithm :least-connections }");
         List<Conversation> held = open(office.far, IN_RANGE, 20);
         assertThat(servers(open(office.client, IN_RANGE, 15))).containsOnly("near");

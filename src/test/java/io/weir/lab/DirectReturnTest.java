@@ -64,7 +64,7 @@ class DirectReturnTest {
             new Tunnel("gue", false, 7013),
             new Tunnel("gue", true, 7014));
 
-    /** The output of {@code weir backend} by proxy. It does not depend on how the data path is attached. */
+    /** Caches each proxy's server setup script from {@code weir backend}. All XDP modes use the same script. */
     private static final Map<String, String> SCRIPTS = new HashMap<>();
 
     private static Office office;
@@ -81,7 +81,7 @@ class DirectReturnTest {
             List.of(office.near, office.far).forEach(server -> server.run(script));
         }
         office.far.run(TunnelEnd.command("eth0", office.lab.file("unwrap.o")));
-        // bind to the VIP, because a UDP reply uses the socket's address as its source
+        // Bind the servers to the VIP. UDP replies must come from the VIP, and their source is the bound address.
         for (String vip : Office.VIP.both()) {
             Backend.start(office.near, "near", new InetSocketAddress(vip, BY_MAC));
             TUNNELS.forEach(tunnel -> Backend.start(office.far, "far", new InetSocketAddress(vip, tunnel.port())));
@@ -167,7 +167,7 @@ class DirectReturnTest {
 
     @Test
     @Order(3)
-    void health_checks_use_the_client_path_and_report_a_server_that_lacks_the_VIP() {
+    void health_checks_are_sent_to_the_VIP_and_so_detect_a_server_that_lacks_it() {
         Await.until(
                 "the checks have results",
                 () -> health().values().stream().noneMatch(health -> health.startsWith("unknown")));

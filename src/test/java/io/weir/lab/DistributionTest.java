@@ -35,7 +35,7 @@ class DistributionTest {
 
     @ParameterizedTest(name = "{0} to {1}")
     @CsvSource({"tcp, " + Site.VIP_V4, "tcp, " + Site.VIP_V6, "udp, " + Site.VIP_V4, "udp, " + Site.VIP_V6})
-    void a_thousand_connections_follow_the_weights_and_servers_see_the_client(String protocol, String vip) {
+    void connections_are_distributed_by_weight_and_keep_the_clients_source_address(String protocol, String vip) {
         SortedMap<String, Integer> answers = Crowd.ask(
                 CONNECTIONS,
                 () -> protocol.equals("tcp")

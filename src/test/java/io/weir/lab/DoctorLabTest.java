@@ -26,7 +26,7 @@ class DoctorLabTest {
             lab.link(lb, "eth1", lab.host("client"), "eth0");
             lb.address("eth0", "10.0.0.251/24");
             web.address("eth0", "10.0.0.1/24");
-            web.address("eth0", "10.0.0.80/32"); // this server has the VIP, to simulate the master
+            web.address("eth0", "10.0.0.80/32"); // web stands in for the VRRP master, which would have the VIP
             lab.closes(Backend.start(web, "web", 80));
             lb.run("chmod 600 " + lab.write("keyring", KEY));
             Weir weir = new Weir(lb, "lb");
@@ -37,7 +37,7 @@ class DoctorLabTest {
                     () -> VipWatch.lastKnown(RuntimeFile.ROLES.of(weir.pins())).get("clients")
                             instanceof VipRole.Backup);
 
-            // The node lists its own address as a cluster seed, to simulate a peer.
+            // To simulate a peer, use the node's own address as a seed (a peer that is contacted to join).
             String seeds = "\"10.0.0.251:7946\"";
             String file = lab.write("asked.edn", configuration(lab, weir, "10.0.0.80", seeds))
                     .toString();

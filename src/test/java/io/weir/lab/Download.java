@@ -32,7 +32,7 @@ final class Download {
         return new Download(client.lab().closes(curl), headers);
     }
 
-    /** Allows this many more bytes, and does not wait for them. */
+    /** Lets the download read this many more bytes. Returns without waiting for them. */
     synchronized void allow(long bytes) {
         allowed += bytes;
         notifyAll();

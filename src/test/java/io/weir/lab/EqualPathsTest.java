@@ -46,8 +46,8 @@ class EqualPathsTest {
                 Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
                 List<String> seen = new ArrayList<>();
                 seen.add(move(client, "to the other one alone", () -> rack.spread(Place.TWO)));
-                // Keep sending, because a node does not hand a flow over to its peer immediately. The peer's last
-                // packet must be two seconds newer than the node's own last packet.
+                // Keep sending, so that node one gives up its flows. It does so only when node two has seen a packet of
+                // the flow at least two seconds after node one's last packet.
                 Await.until("the first node has given them up", () -> {
                     client.mark();
                     allAnswer(client);
@@ -55,7 +55,8 @@ class EqualPathsTest {
                 });
                 seen.add(move(client, "spread over both", () -> rack.spread(Place.ONE, Place.TWO)));
                 seen.add(move(client, "spread anew", () -> rack.spread(Place.TWO, Place.ONE)));
-                // ECMP hashes each direction separately, so both nodes get packets of flows that their peer owns.
+                // ECMP hashes each direction separately, so a flow's requests and replies can reach different nodes.
+                // Each node therefore receives packets of its peer's flows, and takes those flows over.
                 Await.until("both nodes have taken over", () -> one.promoted() > 0 && two.promoted() > 0);
                 Proof.say("%d connections: %s", CONNECTIONS, String.join("; ", seen));
             }

@@ -159,7 +159,7 @@ class ExamplesTest {
 
     @Test
     @Order(3)
-    void sni_hellos_appear_in_metrics_and_status_until_their_proxy_is_removed() throws Exception {
+    void client_hello_counts_appear_in_metrics_and_status_until_their_proxy_is_removed() throws Exception {
         Listen listen =
                 new Listen(List.of("front"), 443, Optional.of(IpAddress.parse(Site.VIP_V4)), Set.of(Protocol.TCP));
         Group group = new Group(List.of(Target.of(first())));
@@ -228,7 +228,8 @@ class ExamplesTest {
     }
 
     /**
-     * This example needs its own process: health checks run on virtual threads, which use the JVM's network namespace.
+     * This example runs in its own process, inside the test's network namespace. Health checks run on virtual threads,
+     * which use the namespace in which the JVM was started.
      */
     @Test
     @Order(4)
@@ -290,7 +291,7 @@ class ExamplesTest {
 
     @Test
     @Order(10)
-    void a_cluster_node_reports_its_status_and_applies_broadcast_health_locally() {
+    void a_health_status_that_a_node_broadcasts_also_applies_on_that_node() {
         ClusterExample.print(lb);
         assertThat(lb.cluster().present()).containsExactly(new NodeId("lb-1"));
         assertThat(ClusterExample.synchronise(lb).isComplete()).isTrue();

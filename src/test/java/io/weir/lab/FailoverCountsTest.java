@@ -34,7 +34,7 @@ class FailoverCountsTest {
     }
 
     @Test
-    void connections_that_closed_on_the_peer_are_not_counted_even_if_its_reports_were_lost() throws IOException {
+    void after_failover_closed_connections_are_not_counted_even_if_close_events_were_lost() throws IOException {
         startPair();
         Conversation kept = connect();
         List<Conversation> unreported = List.of(connect(), connect());
@@ -72,7 +72,7 @@ class FailoverCountsTest {
     }
 
     @Test
-    void idle_connections_move_with_the_vip_between_running_nodes() throws IOException {
+    void the_node_that_gains_the_vip_takes_over_idle_connections_from_a_running_peer() throws IOException {
         startPair();
         List<Conversation> idle = List.of(connect(), connect());
         awaitOpen(first, 2);

@@ -101,7 +101,7 @@ class FaultTest {
                 .count();
     }
 
-    /** Counts the same connections without starting a process. */
+    /** Counts the connections that {@code weir connections} would list, but without starting a process. */
     private static int pinnedConnections(Weir weir) {
         AtomicInteger count = new AtomicInteger();
         return weir.directly(node -> {
@@ -130,7 +130,7 @@ class FaultTest {
             for (Conversation conversation : inside) {
                 conversation.ask();
             }
-            // Connections beyond the limit are served, but their records can be evicted.
+            // Connections beyond :max-connections are still served, but their flow records may be evicted.
             List<Conversation> beyond = Crowd.open(room, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT));
             int answered = 0;
             for (Conversation conversation : beyond) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class FirstSetupTest {
 
     @Test
-    void a_node_restarted_with_its_first_real_configuration_is_not_ready_until_it_is_in_sync() {
+    void a_node_is_not_ready_after_its_first_setup_until_it_is_in_sync_with_its_peer() {
         try (Lab lab = new Lab()) {
             Switch lan = new Switch(lab);
             Host first = lan.addHost("lb1", 1);
@@ -30,7 +30,8 @@ class FirstSetupTest {
             long peerReadyAt = System.nanoTime();
             empty.await(line -> line.contains(" ready: "));
             empty.stop();
-            // If two nodes with the same id start within 5 s, a random number decides which of them leaves.
+            // Both nodes have the same id, so one must leave the cluster. If they started within 5 s of each other, a
+            // random number would decide which. Wait, so that the result is predictable.
             Await.until(
                     "the peer is more than 5 s old",
                     () -> System.nanoTime() - peerReadyAt > TimeUnit.SECONDS.toNanos(5));

@@ -129,7 +129,7 @@ class FullNatChangeTest {
 
     @Test
     @Tag("slow")
-    void listener_and_pool_options_work_in_full_nat_as_they_do_in_nat() throws IOException {
+    void port_ranges_source_routes_drains_and_rate_limits_work_in_full_nat() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             List.of(office.near, office.far, office.container).forEach(host -> Backend.start(host, host.role(), 8085));
             office.run("""
@@ -171,7 +171,7 @@ class FullNatChangeTest {
     }
 
     @Test
-    void an_unknown_connection_is_reset_immediately() throws IOException {
+    void a_connection_is_reset_immediately_if_the_data_path_has_lost_its_flow() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
             Backend.start(office.near, "near", Site.SERVER_PORT);
             Program node = office.run(proxies(":mode :full-nat"), "");

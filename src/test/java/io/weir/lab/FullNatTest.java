@@ -18,7 +18,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests full NAT in an {@link Office}, without any change to servers or routes. */
+/** Tests full NAT in the {@link Office} network. The servers and their routes need no changes for this mode. */
 @LabTest
 @ParameterizedClass(name = "{0}")
 @EnumSource(names = {"TC", "NATIVE", "GENERIC"})

@@ -94,7 +94,10 @@ public final class Host {
         }
     }
 
-    /** The command line that runs a program in the namespace. /sys is not remounted, because it contains the pins. */
+    /**
+     * Returns the command line that runs a program in the network namespace. The command does not remount /sys, because
+     * a new mount would hide the pinned BPF objects.
+     */
     List<String> words(List<String> program) {
         List<String> words = new ArrayList<>(List.of("nsenter", "--net=" + path(namespace)));
         words.addAll(program);

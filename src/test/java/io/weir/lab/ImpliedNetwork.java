@@ -40,7 +40,7 @@ final class ImpliedNetwork {
     /** A server's socket. */
     record Place(IpAddress address, int port) {}
 
-    /** The balancer's addresses for listeners, sources and name servers. */
+    /** The load balancer host's addresses: those of its listeners, its source addresses and those of name servers. */
     final Set<IpAddress> ownAddresses = new LinkedHashSet<>();
 
     final Set<IpAddress> nameServers = new LinkedHashSet<>();
@@ -130,7 +130,7 @@ final class ImpliedNetwork {
                 if (words.contains("src") || keyword.matches("allow|deny|[0-9a-f:./]+")) {
                     words.forEach(word -> client(word).ifPresent(clients::add));
                 }
-                if (isNginx && words.size() == 2 && !keyword.contains("_")) { // an entry of a map
+                if (isNginx && words.size() == 2 && !keyword.contains("_")) { // an entry of an nginx "map" block
                     server(words.getLast()).ifPresent(this::socket);
                 }
             }

@@ -31,7 +31,7 @@ final class ImpliedSite implements AutoCloseable {
 
     static final List<IpAddress> BALANCER = List.of(IpAddress.parse("198.18.0.1"), IpAddress.parse("2001:2::1"));
     static final List<IpAddress> CLIENT = List.of(IpAddress.parse("198.18.0.2"), IpAddress.parse("2001:2::2"));
-    /** Client addresses. There are so many that a source address hash reaches every server. */
+    /** Client addresses. The list is long enough that balancing by source address hash uses every server. */
     static final List<IpAddress> CROWD = IntStream.range(100, 196)
             .mapToObj(last -> IpAddress.parse("198.18.0." + last))
             .toList();

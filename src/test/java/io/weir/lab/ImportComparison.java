@@ -33,8 +33,8 @@ import javax.net.ssl.SSLContext;
 final class ImportComparison {
 
     /**
-     * The number of attempts before a difference is reported, because connections that are still closing can change an
-     * answer.
+     * How often a probe is tried before a difference is reported. Connections that are still closing can change which
+     * server answers.
      */
     private static final int ATTEMPTS = 3;
 
@@ -156,8 +156,8 @@ final class ImportComparison {
     }
 
     private void phase(List<Question> questions, ImpliedSite original, ImpliedSite weir) throws InterruptedException {
-        // Wait for the health checks to run, because a wrongly imported check makes no difference before that. This is
-        // a fixed sleep because the original program offers no condition to wait for.
+        // Wait until the health checks have run. Before that, a wrongly imported check has no visible effect. The sleep
+        // is fixed because HAProxy and nginx offer no condition to wait for.
         Thread.sleep(network.detectionTime());
         answered.clear();
         int connections = Math.min(CONNECTIONS_PER_SERVER * network.largestPool(), ImpliedSite.CROWD.size());
@@ -266,8 +266,8 @@ final class ImportComparison {
     }
 
     /**
-     * Whether the test generated this server name by adding the prefix "b.a." to a configured name. Only such names may
-     * get different routes in Weir and in the original program.
+     * Whether the test generated this server name by putting two labels, "b.a.", before a configured name. A wildcard
+     * in Weir matches only one label, so Weir may route such a name differently from HAProxy or nginx.
      */
     private boolean isLonger(String name) {
         return name.startsWith("b.a.") && !network.serverNames.contains(name);

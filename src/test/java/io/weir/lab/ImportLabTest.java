@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <pre>ask PORT [udp] [direct] [from LAST-BYTE] [name SERVER-NAME] => a:8 b:4 => b:12</pre>
  *
+ * {@code a:8} means that server {@code a} answers 8 connections. LAST-BYTE is the last byte of the client's address.
  * If the counts are omitted, only the set of servers is compared. {@code one} stands for any single server. The suffix
  * {@code @client} means that the server saw the client's address, and {@code +v1} that it received a PROXY header.
  */
@@ -138,8 +139,8 @@ class ImportLabTest {
     }
 
     /**
-     * Starts a server that routes its replies through the balancer. Replies from the VIP of direct server return bypass
-     * the balancer.
+     * Starts a server whose replies are routed through the balancer. The server also holds the VIP for direct server
+     * return. Replies with that VIP as their source bypass the balancer.
      */
     private static List<MockServer> serve(Host host, String name, String address) {
         host.run("""

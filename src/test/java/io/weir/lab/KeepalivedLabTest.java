@@ -68,7 +68,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(1)
-    void the_kernel_forwards_and_delivers_packets_that_arrive_on_the_macvlan() throws IOException {
+    void packets_that_arrive_on_the_macvlan_reach_both_remote_and_local_targets() throws IOException {
         assertServes();
         assertThat(get("8081/api/v1/status")).contains("\"obstacles\":[]");
     }
@@ -141,7 +141,10 @@ class KeepalivedLabTest {
                         .equals(Set.of(nobodys)));
     }
 
-    /** Checks forwarding and local delivery. The datagram exceeds the route's MTU, so the kernel must forward it. */
+    /**
+     * Checks that the VIP serves both a remote target and a target on this host. The UDP datagram exceeds the route's
+     * MTU, so the data path must pass it to the kernel, which fragments and forwards it.
+     */
     private static void assertServes() throws IOException {
         lb.run("ip route replace 10.80.1.2/32 dev back1 mtu 1300");
         site.client().run("sysctl -qw net.ipv4.ip_no_pmtu_disc=1");

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Tests clients that run on the balancer itself. The node requests native XDP, which the loopback interface does not
- * support.
+ * Tests clients that run on the balancer itself. The node is configured for native XDP. The loopback interface does not
+ * support native XDP, and local clients must be served nevertheless.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -37,13 +37,13 @@ class LocalClientsTest {
     static void build() {
         office = new Office(XdpMode.NATIVE);
         Backend.start(office.far, "far", SERVED);
-        // Bind to each address: a wildcard UDP socket would answer a local client with the client's own address as its
-        // source.
+        // Bind one socket to each address. For a wildcard UDP socket, the kernel would choose the source address of
+        // each reply. For a local client, it would choose the client's own address.
         Stream.of(LOOPBACK, Office.BALANCER)
                 .flatMap(at -> at.both().stream())
                 .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, SERVED)));
-        // Do not configure a loopback target yet, because Weir would then change sysctls and hide bugs from the other
-        // tests.
+        // Do not configure a loopback target yet. Weir changes sysctls for such a target, and those changes could hide
+        // bugs from the tests that need no loopback target.
         office.run(
                 everywhere(80, Office.FAR.both(), FULL)
                         + everywhere(83, Office.FAR.both(), ":hairpin true :local-clients true")
@@ -119,7 +119,7 @@ class LocalClientsTest {
 
     @Test
     @Order(3)
-    void nat_without_hairpin_serves_local_clients_on_the_host_address_but_not_on_loopback() throws IOException {
+    void nat_without_hairpin_serves_local_clients_only_on_non_loopback_addresses() throws IOException {
         assertServed(Office.BALANCER, 90, "far");
         for (String ip : LOOPBACK.both()) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, ip, 90)).isInstanceOf(ConnectException.class);

@@ -49,7 +49,8 @@ class ManualFirewallTest {
     }
 
     /**
-     * The backend link has a smaller MTU, so the kernel must fragment the packets, and they pass through the firewall.
+     * The backend link has a smaller MTU, so the data path leaves large packets to the kernel for fragmentation. Those
+     * packets pass through the firewall, which must accept them.
      */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})

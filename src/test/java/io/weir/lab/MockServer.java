@@ -56,7 +56,10 @@ final class MockServer implements AutoCloseable {
         }
     }
 
-    /** One step of a check's dialogue. */
+    /**
+     * A message that the server sends during a health check. If {@code followsRequest} is set, the server first waits
+     * for a request.
+     */
     private record Reply(boolean followsRequest, String text) {}
 
     /**
@@ -204,8 +207,8 @@ final class MockServer implements AutoCloseable {
     }
 
     /**
-     * The replies to a check's steps. Steps that expect no answer are skipped, because their request can arrive
-     * together with the next one.
+     * Returns a reply for each health check step that expects one. The other steps are skipped: the checker does not
+     * wait after them, so the server may receive their data in the same read as the next step's data.
      */
     private static Stream<Reply> steps(HealthCheck check) {
         return check.options().steps().stream()

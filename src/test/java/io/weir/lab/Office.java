@@ -129,7 +129,7 @@ final class Office implements AutoCloseable {
         return node;
     }
 
-    /** The answer of the node's admin API, if that is enabled. */
+    /** Sends a GET request to the node's admin API, and returns the JSON response. The API must be enabled. */
     JsonNode api(String path) {
         try {
             return new ObjectMapper().readTree(balancer.run("curl -s http://127.0.0.1:8081/api/v1/" + path));

@@ -46,7 +46,7 @@ class OutsidersTest {
         site.close();
     }
 
-    /** One listener leads to a remote target, and one to a target on the load balancer's loopback address. */
+    /** Returns a configuration with two listeners: one for a remote target, and one for a target on loopback. */
     private static String config(Weir weir, String settings) {
         return """
                 {:proxies
@@ -112,7 +112,7 @@ class OutsidersTest {
     }
 
     @Test
-    void a_neighbour_cannot_reach_loopback_addresses_by_routing_to_them() throws Exception {
+    void a_host_on_the_same_link_cannot_reach_the_load_balancers_loopback_addresses() throws Exception {
         for (int port : List.of(Site.SERVER_PORT, OTHER_PORT)) {
             Backend.start(site.balancer(), "local", new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port));
         }

@@ -112,7 +112,7 @@ class PairTest {
 
     @Test
     @Order(5)
-    void detach_needs_force_on_the_master_and_then_moves_the_VIPs() {
+    void detaching_the_vrrp_master_moves_the_VIPs_to_the_peer_only_with_the_force_option() {
         WeirBalancer weir = (WeirBalancer) drill.node(Place.ONE).balancer();
         weir.end();
         assertThat(weir.detach()).isEqualTo(1);
@@ -128,7 +128,7 @@ class PairTest {
 
     @Test
     @Order(6)
-    void standby_moves_the_VIPs_to_the_peer_unless_no_other_node_is_in_service() {
+    void the_standby_command_moves_the_VIPs_to_the_peer_only_if_the_peer_is_in_service() {
         WeirBalancer one = (WeirBalancer) drill.node(Place.ONE).balancer();
         WeirBalancer two = (WeirBalancer) drill.node(Place.TWO).balancer();
         Await.until(

@@ -50,8 +50,8 @@ class PathMtuTest {
     private static final int MEGABYTES = 4;
 
     /**
-     * The subnet of a cable. The left end is host 1 and the right end is host 2. The VIPs are the load balancer's
-     * addresses on its left cable.
+     * The subnet of one link in the chain of hosts. The end nearer the client has host number 1, and the other end has
+     * host number 2. The VIPs are the load balancer's addresses on its client-side link.
      */
     private record Subnet(String v4, String v6) {
         String v4(int host) {
@@ -74,7 +74,7 @@ class PathMtuTest {
     private static final Subnet CLIENTS = SUBNETS.getFirst();
     private static final Subnet SERVERS = SUBNETS.getLast();
 
-    /** The VIPs of the full NAT proxies, and the source addresses that the server sees in that mode. */
+    /** FULL_NAT has the VIPs of the full NAT proxies. SOURCE has the source addresses that the server then sees. */
     private static final Office.At FULL_NAT = Office.SPARE;
 
     private static final Office.At SOURCE =
@@ -121,7 +121,10 @@ class PathMtuTest {
         weir = new Weir(balancer, "weir");
     }
 
-    /** All modes share one node. The cables have offloads only in TC mode, because XDP needs complete frames. */
+    /**
+     * Switches the running node to this attach mode. Checksum and segmentation offloads are enabled only in TC mode,
+     * because XDP needs frames as they appear on a wire.
+     */
     @BeforeParameterizedClassInvocation
     static void switchTo(XdpMode mode) {
         links.forEach(Link::withoutOffloads);

@@ -29,7 +29,7 @@ class PoolPairTest {
     }
 
     @Test
-    void pool_state_such_as_persistence_and_backup_use_is_shared_by_both_nodes() throws IOException {
+    void both_nodes_share_session_persistence_and_the_switch_to_a_backup_target() throws IOException {
         Host client = lan.addHost("client", 10);
         List<Host> servers = List.of(lan.addHost("web1", 21), lan.addHost("web2", 22));
         servers.forEach(

@@ -240,7 +240,7 @@ class PoolTest {
 
     @Test
     @Order(7)
-    void a_listener_without_an_address_serves_all_host_addresses_and_supports_drain_by_ip() {
+    void a_wildcard_listener_serves_host_addresses_and_skips_a_target_that_is_drained_by_ip() {
         serve(8011, 1, 3);
         assertThat(Crowd.ask(40, () -> Conversation.tcp(site.client(), "192.0.2.1", 8011)))
                 .containsOnlyKeys("web1", "web3");

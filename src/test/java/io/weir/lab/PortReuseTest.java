@@ -26,8 +26,10 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests short connections to one target from one NAT source address. The server closes first, so every source port is
- * reused while the server still has it in TIME-WAIT. TCP timestamps differ between connections: Linux uses a different
- * clock for each client address, and one client host sends no timestamps.
+ * reused while the server still has it in TIME-WAIT.
+ *
+ * <p>Successive connections on a port can have unrelated TCP timestamps. Linux uses a different timestamp clock for
+ * each client address, and one client host sends no timestamps.
  */
 @LabTest
 class PortReuseTest {

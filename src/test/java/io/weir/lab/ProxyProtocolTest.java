@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests the PROXY header with nginx and HAProxy as receivers. HAProxy forwards to a {@link Tenant}, an echo server that
- * speaks first.
+ * sends a greeting before the client sends anything.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -49,8 +49,9 @@ class ProxyProtocolTest {
     private static final int BURST = 60;
 
     /**
-     * Firewall rules that drop everything but SYNs. They hold the handshakes back until all clients have sent a SYN,
-     * because the server drops SYNs once its accept queue is full.
+     * Firewall rules that drop everything but SYNs. They keep the server's accept queue empty until all clients have
+     * received a SYN-ACK. Without them, the first connections would fill the queue, and the server would drop the
+     * remaining SYNs.
      */
     private static final String ONLY_SYNS = """
             table inet handshakes {
@@ -154,7 +155,8 @@ class ProxyProtocolTest {
     }
 
     /**
-     * Connects three clients: one waits for the greeting, one sends many segments at once, and one sends a server name.
+     * Checks that three kinds of client reach the echo server. The first sends no data and waits for the server's
+     * greeting. The second sends many segments at once. The third sends a TLS ClientHello with a server name (SNI).
      */
     private static void assertTenantIsReached(String vip) throws IOException {
         byte[] many = new byte[30_000];
@@ -188,7 +190,7 @@ class ProxyProtocolTest {
                 () -> Run.shell("cat " + office.lab.file("nginx.log")).contains(Office.BALANCER.v4() + " GET /health"));
     }
 
-    /** A kind of packet to lose. A host drops the first such packet of each connection. */
+    /** The packet whose loss is simulated. A firewall rule drops the first matching packet of each connection. */
     enum Loss {
         HEADER(true, "input", "tcp dport { 8080, 2525 } tcp flags & psh != 0", "sport"),
         ITS_ACKNOWLEDGMENT(true, "output", "tcp sport { 8080, 2525 } tcp flags & syn == 0", "dport"),
@@ -235,8 +237,8 @@ class ProxyProtocolTest {
     }
 
     /**
-     * The server uses SYN cookies. It accepts no connection until its accept queue has overflowed and its kernel has
-     * dropped PROXY headers.
+     * The server uses SYN cookies, and delays accept() until its accept queue has overflowed. The overflow makes the
+     * server's kernel drop segments with PROXY headers. Every connection must still deliver its header.
      */
     @Test
     @Order(6)

@@ -31,9 +31,10 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 
 /**
- * A test request that finds out which {@link MockServer}s are behind a listener. Each answer is a server's name, {@link
- * #NONE} or {@link #ITSELF}. The name is followed by {@code @client} if the server saw the client's address, and by
- * {@code +v1} or {@code +v2} if the server received a PROXY header.
+ * A test request that finds out which {@link MockServer}s are behind a listener. Each answer is the name of the server
+ * that replied, {@link #NONE} if none did, or {@link #ITSELF} if the load balancer replied. The name is followed by
+ * {@code @client} if the server saw the client's address, and by {@code +v1} or {@code +v2} if the server received a
+ * PROXY header.
  *
  * @param clients the source addresses, which are used in round robin order
  * @param serverName the SNI name to send in a TLS ClientHello; if empty, an HTTP request is sent
@@ -51,15 +52,15 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
 
     private static final int SESSION_ID_LENGTH_OFFSET = 43;
     private static final int CONNECT_TIMEOUT_MS = 3000;
-    /** HAProxy waits a second before each of its three retries. */
+    /** Long enough for HAProxy to retry a server three times, with a second's pause before each retry. */
     private static final int ANSWER_TIMEOUT_MS = 6000;
 
     /**
      * Opens connections and counts the answers per server. All connections stay open until the last one is answered, so
      * that least-connections balancing has an effect.
      *
-     * @param gapMs how long to wait for an answer before opening the next connection; this limit lets unanswered
-     *     connections time out in parallel
+     * @param gapMs the longest wait for an answer before the next connection is opened. Without this limit, unanswered
+     *     connections would time out one after another
      */
     SortedMap<String, Integer> ask(Host host, int connections, int gapMs) {
         return host.beside(() -> {

@@ -16,7 +16,10 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Chooses the test requests for every port on which Weir or the original program (HAProxy or nginx) listens. */
+/**
+ * Chooses requests that compare Weir with the HAProxy or nginx whose configuration it imported. The requests cover
+ * every port on which either program listens.
+ */
 final class Questions {
 
     /** Longer lists of clients or names are sampled down to this many evenly spaced entries. */
@@ -80,7 +83,7 @@ final class Questions {
                             .toList())
                     .forEach(client -> clients.add(List.of(client)));
         }
-        // A client on the balancer uses the destination address as its source.
+        // Add a client on the load balancer host itself. A local connection has its destination address as its source.
         clients.add(List.of(address));
         clients.forEach(
                 from -> questions.add(new Question(from, address, port.number(), port.protocol(), Optional.empty())));

@@ -33,7 +33,7 @@ class RealServersTest {
     }
 
     @Test
-    void postgresql() {
+    void postgres_check_detects_the_role_of_a_real_postgresql_server() {
         Postgres.primary(host);
         passes(5432, ":type :postgres");
         passes(5432, ":type :postgres :user \"postgres\" :role :primary");
@@ -43,10 +43,11 @@ class RealServersTest {
     }
 
     @Test
-    void mariadb() {
+    void mysql_check_detects_the_role_of_a_real_mariadb_server() {
         Path data = site.lab().file("mariadb");
         host.run("mariadb-install-db --no-defaults --user=root --datadir=" + data + " >/dev/null 2>&1");
-        // The server counts failed handshakes only for hosts whose names it can resolve.
+        // Health checks must not trip --max-connect-errors. MariaDB applies that limit only to clients whose host
+        // names it can resolve, so give the balancer a name.
         Path hosts = site.lab().write("hosts", "127.0.0.1 localhost\n10.80.1.1 balancer\n");
         host.start(
                         "unshare",
@@ -78,7 +79,7 @@ class RealServersTest {
     }
 
     @Test
-    void redis() {
+    void redis_check_detects_the_role_of_a_real_redis_server() {
         host.start(
                         "redis-server",
                         "--save",
@@ -99,7 +100,7 @@ class RealServersTest {
     }
 
     @Test
-    void exim() {
+    void smtp_check_passes_only_if_a_real_exim_server_accepts_the_connection() {
         Path file = site.lab().write("exim.conf", """
                 primary_hostname = mail.test
                 daemon_smtp_ports = 25 : 26
@@ -120,7 +121,7 @@ class RealServersTest {
     }
 
     @Test
-    void dnsmasq() {
+    void dns_check_passes_only_if_a_real_dnsmasq_server_answers_the_query() {
         host.start(
                         "dnsmasq",
                         "--keep-in-foreground",

@@ -23,7 +23,7 @@ class RefusingKernelTest {
     private static final byte[] HELLO = Visit.hello("a.test", 0);
 
     @Test
-    void a_program_that_the_kernel_rejects_is_reported_and_affects_only_the_proxies_that_need_it() throws IOException {
+    void a_bpf_program_rejected_by_the_kernel_disables_only_the_proxies_that_need_it() throws IOException {
         try (Site site = Site.twoArm(1, Site.Frames.OFFLOADED)) {
             Host lb = site.balancer();
             Tenant.start(site.serverHost(1), "default", 7000);

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Tests reloading a node's configuration file under traffic. The tests share one node. The burst of signals comes last,
- * because a late signal would apply the next test's file.
+ * Tests reloading a node's configuration file under traffic. The tests share one node. The test that sends a burst of
+ * reload signals runs last. Otherwise a delayed signal could make the node load the next test's file too early.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

@@ -68,7 +68,7 @@ class RemovedListenerTest {
     }
 
     @Test
-    void a_connection_survives_when_its_proxy_moves_and_its_interface_loses_the_last_listener() throws Exception {
+    void a_connection_survives_if_its_proxy_leaves_the_interface_and_no_listener_remains() throws Exception {
         String web = control.config(control.targets(100), "", "");
         String moved = web.replace("\"front\"", "\"back1\"");
         String other = ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"

@@ -33,7 +33,7 @@ class ResetBothEndsTest {
     }
 
     @Test
-    void both_sockets_of_an_idle_connection_are_closed_even_if_the_client_is_gone() throws IOException {
+    void a_reset_closes_both_ends_of_an_idle_connection_or_the_server_end_if_the_client_is_gone() throws IOException {
         Host client = clientBehindMasquerade();
         Host server = server("web", 21);
         Host direct = server("direct", 22);

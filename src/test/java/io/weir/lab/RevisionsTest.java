@@ -149,8 +149,8 @@ class RevisionsTest {
 
         assertThat(api(2, "revisions/rollback", "{}")).contains("was already rolled back");
         assertThat(weir(2, "rollback", "1")).contains("revision 7 is active on 1 node");
-        // A stored revision overrides the proxies in the node's configuration file. The node must therefore start even
-        // if those unused proxies refer to a missing access list.
+        // A stored revision (a saved version of the cluster's configuration) overrides the proxies in the node's file.
+        // Those proxies are unused, so the node must start even if they refer to a missing access list.
         String withMissingList = PROXIES.replace(":mode", ":deny {:file \"" + lab.file("missing.txt") + "\"} :mode");
         begin(1, withMissingList, true).await(line -> line.contains("revision 7 by "));
         assertThat(servers()).containsOnly("web1");
@@ -293,7 +293,7 @@ class RevisionsTest {
 
     @Test
     @Order(12)
-    void a_node_that_uses_no_revisions_is_reported_if_its_configuration_differs_or_is_unsaved() {
+    void with_revisions_off_an_api_change_raises_alerts_for_unsaved_and_differing_configuration() {
         NODES[1].stop();
         begin(1, PROXIES, false).await(line -> line.contains(" ready: "));
         api(1, "proxies", "{\"name\": \"mail\", \"listen\": {\"port\": 25}, \"default-target\": \"192.0.2.21:25\"}");

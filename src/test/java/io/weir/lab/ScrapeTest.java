@@ -109,8 +109,8 @@ class ScrapeTest {
         Proof.say("%d scrapes while servers answered %s", scrapes.get() - SCRAPES, answers);
         for (int server = 1; server <= 2; server++) {
             assertThat(opened(after, server)).isEqualTo((double) answers.getOrDefault(Site.name(server), 0));
-            // each connection sends at least SYN, ACK, the request, and FIN or RST, and gets an answer with the
-            // server's name
+            // Each connection sends at least 4 packets: SYN, ACK, the request, and FIN or RST. It also receives an
+            // answer that contains the server's name.
             assertThat(after.value("lb_packets_total", directed(server, "forward")))
                     .isGreaterThanOrEqualTo(4 * opened(after, server));
             assertThat(after.value("lb_bytes_total", directed(server, "reverse")))

@@ -65,7 +65,7 @@ class ServersOnNodesTest {
     }
 
     @Test
-    void connections_to_servers_on_the_nodes_stay_with_the_master_and_survive_vip_moves() throws Exception {
+    void the_master_handles_all_connections_to_servers_on_the_nodes_and_they_survive_failover() throws Exception {
         buildNetwork();
         Node first = node(1);
         Node second = node(2);
@@ -83,7 +83,7 @@ class ServersOnNodesTest {
         connect(client, NAT);
         connect(client, DIRECT);
         Await.until("the backup has all connections as shadows", () -> {
-            askAll("at first"); // keep sending: DSR confirms a UDP flow only after a second
+            askAll("at first"); // keep sending: in DSR, a UDP flow is established only after 1 s of traffic
             return shadows(second) == open.size() || connections(second) > 0;
         });
         askAll("with shadows");
@@ -161,8 +161,8 @@ class ServersOnNodesTest {
     }
 
     /**
-     * Moves the VIPs as VRRP would. Also routes the replies of the new backup's server through the new master, as the
-     * NAT proxy requires.
+     * Moves the VIPs as VRRP would. In NAT mode, replies must pass through the master. So this also routes the replies
+     * of the server on the old master through the new master.
      */
     private void moveVips(Node from, Node to) {
         from.host().run("ip addr flush dev eth0 to %s; ip addr flush dev eth0 to %s".formatted(VIP.v4(), VIP.v6()));

@@ -55,8 +55,7 @@ class SharedHostTest {
     }
 
     @Test
-    void nodes_in_different_network_namespaces_are_independent_and_cannot_take_over_each_others_pins()
-            throws Exception {
+    void a_node_cannot_disturb_or_take_over_the_pinned_maps_of_another_network_namespace() throws Exception {
         try (Site site = Site.twoArm(1, Frames.OFFLOADED);
                 Site elsewhere = Site.twoArm(1, Frames.OFFLOADED)) {
             Weir weir = new Weir(site.balancer(), "weir");

@@ -183,7 +183,7 @@ final class Site implements AutoCloseable {
         cable(lab, balancer, "front", client, frames);
     }
 
-    /** Restores the addresses after {@link #plugFront}. */
+    /** Assigns the addresses of the link between client and load balancer again, after {@link #plugFront}. */
     void addressFront() {
         front(balancer, "front");
         client(client);

@@ -59,7 +59,7 @@ class SniFaultTest {
 
     @Test
     @Order(3)
-    void lost_bytes_that_were_already_acknowledged_to_the_client_are_sent_again() throws Exception {
+    void hello_bytes_lost_between_weir_and_the_target_are_retransmitted() throws Exception {
         greetDespiteLossOf("meta length > 100");
     }
 
@@ -103,7 +103,7 @@ class SniFaultTest {
 
     @Test
     @Order(2)
-    void clients_are_not_offered_sack_once_a_target_answers_by_syn_cookies() throws Exception {
+    void clients_are_not_offered_sack_after_a_target_has_used_syn_cookies() throws Exception {
         sni.server.run("sysctl -qw net.ipv4.tcp_syncookies=2");
         try {
             for (boolean isOffered : new boolean[] {true, false}) {
@@ -142,7 +142,7 @@ class SniFaultTest {
 
     @Test
     @Order(1)
-    void a_syn_flood_does_not_disturb_connections_or_pending_hellos() throws Exception {
+    void established_and_new_sni_connections_work_during_a_syn_flood() throws Exception {
         sni.site.balancer().route("10.64.0.0/10", Site.CLIENT_V4);
         try (Visit established = sni.open(Site.VIP_V4)) {
             established.greet(HELLO);
@@ -162,8 +162,8 @@ class SniFaultTest {
                 assertThat(sni.reached(Site.VIP_V4, HELLO)).isEqualTo("exact");
             }
             long answered = sni.weir.verdict("syn_answered") - handshakes;
-            // Even a slow machine sends at least one batch of SYNs, and one batch is more than the hello table can
-            // hold.
+            // Check that the flood was large enough to overflow the table of pending ClientHellos. Even a slow machine
+            // sends one batch of SYNs, which is enough.
             assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);
             Proof.say(
                     "a flood of %d SYNs, %d answered; all %d handshakes beside them succeeded",
@@ -187,7 +187,10 @@ class SniFaultTest {
         assertThat(sni.weir.pins()).doesNotExist();
     }
 
-    /** Sends all but the end of the hello. Nagle's algorithm delays the rest until these bytes are acknowledged. */
+    /**
+     * Sends the ClientHello except for its last 20 bytes. Nagle's algorithm then holds back the bytes of {@link
+     * #sendRest} until this first part is acknowledged.
+     */
     private static void sendHead(Visit visit) throws Exception {
         visit.send(Arrays.copyOf(HELLO, HELLO.length - 20));
     }

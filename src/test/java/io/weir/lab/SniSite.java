@@ -48,7 +48,7 @@ final class SniSite implements AutoCloseable {
         return node;
     }
 
-    /** Starts the node in this mode, or reconfigures it. The cables have offloads only in TC mode. */
+    /** Starts or reconfigures the node in this mode. Offloads on the test links are enabled only in TC mode. */
     void switchTo(XdpMode next) {
         mode = next;
         site.cables().forEach(Link::withoutOffloads);

@@ -51,7 +51,10 @@ class SniTest {
         pem = TlsServers.start(sni.server);
     }
 
-    /** All modes share one node. Each mode has its own client ports, so that it meets no flow of an earlier mode. */
+    /**
+     * Switches the shared node to another XDP mode. Each mode uses its own range of client ports, so that new
+     * connections never match flows that an earlier mode left behind.
+     */
     @BeforeParameterizedClassInvocation
     static void switchTo(XdpMode mode) {
         int firstPort = 25_000 + 10_000 * mode.ordinal();
@@ -201,8 +204,9 @@ class SniTest {
         List<Host> ends = List.of(sni.client, sni.server);
         Path defaults =
                 sni.site.lab().write("sysctl.conf", sni.client.run("sysctl net.ipv4.tcp_dsack net.ipv4.tcp_rmem"));
-        // The test counts the SACK blocks that the server discards, so rule out the harmless causes. A large receive
-        // buffer keeps the client from dropping SACKed data. D-SACK is disabled because it can look invalid.
+        // The test counts the SACK blocks that the server discards as invalid, so rule out two harmless causes of that.
+        // A large receive buffer keeps the client from dropping data that it has already SACKed. D-SACK is disabled,
+        // because the server can mistake its blocks for invalid ones.
         sni.client.run("sysctl -qw net.ipv4.tcp_dsack=0 net.ipv4.tcp_rmem='4096 33554432 33554432'");
         long disordered = counted(sni.client, "TcpExtTCPOFOQueue");
         long discarded = counted(sni.server, "TcpExtTCPSACKDiscard");

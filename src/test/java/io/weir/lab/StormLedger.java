@@ -27,10 +27,13 @@ final class StormLedger {
         return history.get(port).size() - 1;
     }
 
-    /** Returns the mask of all servers that the port has allowed since the change with the index {@code then}. */
+    /**
+     * Returns the bit mask of all servers that were allowed to answer on the port at any time since the configuration
+     * change with the index {@code then}.
+     */
     synchronized int allowedSince(int port, int then) {
         List<Integer> all = history.get(port);
-        // The previous change may have been recorded but not applied when the connection was opened.
+        // Include the state before that change, which may still have been in effect when the connection was opened.
         return all.subList(Math.max(0, then - 1), all.size()).stream().reduce(0, (a, b) -> a | b);
     }
 

@@ -33,8 +33,8 @@ final class SynFlood {
     static Sent run(Host from, Host to, String device, String vip, int port, Duration duration, boolean withAcks) {
         byte[] program = program(from, to, device, vip, port, withAcks);
         return from.beside(() -> {
-            // Raise the flood's priority: a real flood has its own machine and does not compete with a hundred busy
-            // threads.
+            // Raise the flood's CPU priority. A real flood comes from its own machine, but this one would have to
+            // compete with the test's busy threads.
             Run.command(
                     "renice",
                     "-n",

@@ -53,10 +53,10 @@ class SynFloodTest {
 
     @Test
     @Tag("slow")
-    void forged_handshakes_in_direct_return_do_not_evict_established_connections() throws Exception {
+    void forged_handshakes_in_dsr_mode_do_not_evict_established_connections() throws Exception {
         try (Site site = Site.twoArm(2, Frames.WHOLE)) {
             Host flooder = flooder(site);
-            // the balancer is also the servers' router
+            // The balancer is also the servers' router, so it must accept their replies, whose source is the VIP.
             site.balancer().run("sysctl -qw net.ipv4.conf.all.accept_local=1");
             for (int number = 1; number <= 2; number++) {
                 site.serverHost(number).address("lo", Site.VIP_V4 + "/32");
@@ -70,8 +70,9 @@ class SynFloodTest {
             for (Conversation conversation : idle) {
                 servers.add(conversation.seen());
             }
+            // Change the weights to make evictions visible: an evicted connection would now hash to another target.
             assertThat(weir.reload(weir.text(directAndNat(site, 1, 99))).status())
-                    .isZero(); // with the new weights, a connection that loses its flow record changes its target
+                    .isZero();
 
             SynFlood.Sent sent = SynFlood.run(flooder, site.balancer(), "flood", Site.VIP_V4, Site.PORT, FLOOD, true);
 

@@ -36,7 +36,7 @@ final class Tenant {
     private static void serve(Socket connection, String name) {
         try (connection) {
             connection.setTcpNoDelay(true);
-            connection.setSoTimeout(120_000); // a client that is removed with its lab never closes the connection
+            connection.setSoTimeout(120_000); // a client never closes if its test network is deleted first
             connection.getOutputStream().write((name + "\n").getBytes(US_ASCII));
             connection.getInputStream().transferTo(connection.getOutputStream());
         } catch (IOException clientLeft) {

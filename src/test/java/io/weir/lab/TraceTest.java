@@ -107,7 +107,7 @@ class TraceTest {
 
     @Test
     @Order(2)
-    void a_trace_is_rate_limited_and_blocks_other_traces_until_its_reader_dies() {
+    void only_one_rate_limited_trace_runs_at_a_time_and_killing_the_command_ends_it() {
         Program first = trace("--client", STRANGER);
         Path kept = site.lab().write("kept.pcapng", "earlier frames");
         Program.End second =
@@ -134,7 +134,7 @@ class TraceTest {
 
     @Test
     @Order(3)
-    void a_trace_is_refused_for_an_unknown_target_and_ends_when_its_proxy_is_removed() {
+    void tracing_an_unknown_target_or_a_removed_proxy_ends_with_an_error() {
         assertThat(weir.start(List.of(), "trace", "--target", "10.9.9.9")
                         .end()
                         .errors()

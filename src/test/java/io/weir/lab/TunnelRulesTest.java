@@ -103,7 +103,10 @@ class TunnelRulesTest {
         return !server.run("nft list table inet seen").equals(passed);
     }
 
-    /** The MSS that the server has offered. Without timestamps, the client's socket shows it unchanged. */
+    /**
+     * Returns the MSS that the server advertises, as {@code ss} shows it on the client. TCP timestamps are turned off,
+     * because the kernel would subtract the size of that option from the MSS.
+     */
     private int mss(String address) {
         stranger.run("sysctl -qw net.ipv4.tcp_timestamps=0");
         return server.in(() -> {

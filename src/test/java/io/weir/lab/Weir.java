@@ -134,7 +134,7 @@ final class Weir {
         return packets;
     }
 
-    /** Runs the code of a command in this process. See {@link DirectCommands}. */
+    /** Runs a weir command inside the test's JVM, which saves starting a process. See {@link DirectCommands}. */
     <T> T directly(Function<PinnedNode, T> command) {
         return DirectCommands.run(Path.of("/run/netns", host.namespace()), pins, command);
     }

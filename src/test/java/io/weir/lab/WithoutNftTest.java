@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class WithoutNftTest {
 
     @Test
-    void directly_reachable_backends_are_reported_unless_a_firewall_chain_drops_packets() {
+    void weir_check_warns_of_exposed_backends_unless_the_forward_chain_drops_by_default() {
         try (Lab lab = new Lab()) {
             Host lb = lab.host("lb");
             lab.link(lb, "eth0", lab.host("client"), "eth0");

@@ -44,7 +44,7 @@ class AlignmentTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void random_lists_give_the_same_result_as_a_linear_search(long seed) {
+    void aligning_random_lists_finds_the_same_indices_as_a_linear_search(long seed) {
         Random random = new Random(seed);
         List<Object> all =
                 new ArrayList<>(Stream.generate(Object::new).limit(20).toList());

@@ -26,7 +26,7 @@ class BoundTargetsTest {
     }
 
     @Test
-    void a_link_local_target_outside_the_reply_interfaces_is_refused() {
+    void a_link_local_target_is_refused_if_its_interface_is_not_listed_in_reply_interfaces() {
         List<Proxy> proxies = List.of(proxy("a", List.of("front"), "fe80::1%back", "::1"));
         assertThat(found(proxies, Settings.DEFAULT.withReplyInterfaces(Optional.of(List.of("front")))))
                 .containsExactly(new LinkLocal(0, BACK, Why.REPLIES_MISSED));

@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Test;
 class HiddenFieldsTest {
 
     /**
-     * Maps each record with hidden fields to the classes that may call its constructors. All other code must copy the
-     * record with a {@code with} method.
+     * Maps each record with hidden fields (fields stored in an {@link AnnotatedList}) to the classes that may call its
+     * constructors. All other code must copy the record with a {@code with} method, which keeps those fields.
      */
     private static final Map<Class<?>, List<String>> CREATORS = Map.of(
             Proxy.class, List.of("ProxyKeys", "Flags"),
@@ -65,8 +65,9 @@ class HiddenFieldsTest {
             """, "hidden.edn");
 
     /**
-     * Whether a class file names {@link AnnotatedList} or a record with hidden fields. A class file names every class
-     * that it uses, so the other files cannot break the rules, and importing them is slow.
+     * Whether a class file mentions {@link AnnotatedList} or a record with hidden fields. Only these files are imported
+     * for analysis, because importing is slow. Skipping the rest is safe: a class file contains the name of every class
+     * that it uses.
      */
     private static boolean mentionsHiddenFields(Location classFile) {
         try {
@@ -92,12 +93,15 @@ class HiddenFieldsTest {
     }
 
     @Test
-    void only_the_listed_classes_construct_a_record_with_hidden_fields() {
+    void only_allowlisted_classes_call_constructors_of_records_that_use_annotated_list() {
         assertThat(WEIR.contain(Probe.class)).isTrue();
         assertThat(forbiddenConstructions(WEIR)).as("use a with method").isEmpty();
     }
 
-    /** Deliberately wrong code for the rule to detect: both methods copy a group and lose its target options. */
+    /**
+     * Deliberately wrong code that the constructor check must detect. Both methods copy a target group through its
+     * constructor, which loses the group's target options.
+     */
     static final class LosesFields {
 
         Group byCall(Group group) {
@@ -110,7 +114,7 @@ class HiddenFieldsTest {
     }
 
     @Test
-    void the_rule_detects_constructor_calls_and_references_that_lose_fields() {
+    void the_constructor_check_detects_both_direct_calls_and_method_references() {
         Group group = WITH_HIDDEN_FIELDS.proxies().getFirst().defaultGroup();
         assertThat(new LosesFields().byCall(group)).isNotEqualTo(group);
 
@@ -121,7 +125,7 @@ class HiddenFieldsTest {
     }
 
     @Test
-    void only_the_listed_records_have_hidden_fields() {
+    void only_allowlisted_records_store_fields_in_an_annotated_list() {
         assertThat(WEIR.get(AnnotatedList.class).getDirectDependenciesToSelf())
                 .extracting(use -> use.getOriginClass())
                 .extracting(JavaClass::getName)

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class PortRangeTest {
 
     @Test
-    void a_range_splits_into_at_most_thirty_aligned_blocks() {
+    void a_port_range_splits_into_at_most_thirty_aligned_power_of_two_blocks() {
         Seed.times(200, random -> {
             int first = random.nextInt(1, 65536);
             PortRange range = new PortRange(first, random.nextInt(first, 65536));
@@ -48,7 +48,7 @@ class PortRangeTest {
     }
 
     @Test
-    void a_target_without_a_port_is_written_and_parsed_with_the_port_any() {
+    void the_keyword_any_stands_for_the_port_of_a_target_that_has_no_port() {
         for (String text : List.of("10.0.0.1:any", "[2001:db8::1]:any", "[fe80::1%eth0]:any", "10.0.0.1:80")) {
             assertThat(Endpoint.parseTarget(text)).hasToString(text);
         }

@@ -40,7 +40,7 @@ class ProxyTest {
     }
 
     @Test
-    void rebuilding_a_proxy_from_its_record_pattern_keeps_its_options() {
+    void a_proxy_rebuilt_from_its_record_components_keeps_its_options() {
         Proxy copy = switch (retrying) {
             case Proxy(var name, var listen, var group, var sources, var names, var sticky, var breaker, var action) ->
                 new Proxy(name, listen, group, sources, names, sticky, breaker, action);

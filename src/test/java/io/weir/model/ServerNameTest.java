@@ -86,7 +86,7 @@ class ServerNameTest {
     }
 
     @Test
-    void the_encoding_matches_the_jdk_for_letters_that_have_not_changed_since_idna_2003() {
+    void punycode_encoding_matches_the_jdk_for_letters_unchanged_since_idna_2003() {
         String letters = "abcXYZäÖéñжЯλ例え한ก";
         Seed.times(500, random -> {
             StringBuilder name = new StringBuilder();

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The alert rules and the dashboard of the package. */
+/** Tests the Prometheus alert rules and the Grafana dashboard that ship with Weir. */
 class MonitoringFilesTest {
 
     private static final Path RULES = Path.of("packaging/prometheus/weir.rules.yml");
@@ -25,7 +25,7 @@ class MonitoringFilesTest {
     private static final Path DASHBOARD = Path.of("packaging/grafana/weir.json");
 
     @Test
-    void each_alert_fires_when_it_should_and_only_then() throws IOException {
+    void every_alert_rule_is_covered_by_a_passing_promtool_test() throws IOException {
         Run.command("promtool", "test", "rules", ALARMS.toString());
         assertThat(found("alertname=\"(\\w+)\"", Files.readString(ALARMS)))
                 .as("the alerts that fire in the first test")

@@ -30,7 +30,7 @@ class PackageTest {
     // The test takes eight minutes when it runs alongside other tests. The timeout only catches a hang.
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void the_package_works_from_installation_to_purge_on_a_fresh_debian_system() throws Exception {
-        // Prepare the Debian root file system while the package builds, because each task uses only one CPU.
+        // Prepare the Debian root file system and build the package in parallel. Each of them uses only one CPU.
         try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
             Future<String> debian = beside.submit(() -> run("bash", "-ec", DEBIAN));
             assertThat(run("./weir", "package")).contains("MiB");
@@ -45,7 +45,7 @@ class PackageTest {
     /** Runs a command that must succeed, and returns its output. */
     private String run(String... words) throws IOException, InterruptedException {
         Path said = Files.createTempFile(directory, "said", "");
-        // Write to a file, because a child process could keep a pipe open.
+        // Send the output to a file. A leftover child process could keep a pipe open, and reading it would never end.
         Process process = new ProcessBuilder(words)
                 .redirectErrorStream(true)
                 .redirectOutput(said.toFile())

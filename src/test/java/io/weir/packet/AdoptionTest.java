@@ -31,7 +31,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_adopted_udp_flow_leaves_an_unavailable_target_even_if_its_timestamp_is_unset(Family family) {
+    void a_migrated_udp_flow_with_an_unset_timestamp_still_leaves_an_unavailable_target(Family family) {
         run(family, story -> {
             // Simulate an unset timestamp of 0. Jiffies wrap around, so for weeks at a time 0 looks like a future time.
             long meaningless = story.path().tables().now() + 100L * Setup.HZ;
@@ -51,7 +51,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void adoption_skips_an_ended_flow_but_accepts_a_later_flow_from_the_same_port(Family family) {
+    void migration_skips_an_ended_flow_but_copies_a_later_flow_from_the_same_port(Family family) {
         run(family, story -> {
             story.handshake();
             story.path().tables().end(story.key(CLIENT, VIP, TCP));
@@ -67,7 +67,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_adopted_handshake_completes_without_reporting_a_latency(Family family) {
+    void a_handshake_that_began_before_a_migration_completes_without_reporting_a_latency(Family family) {
         run(family, story -> {
             story.node(Setup::withEvents);
             assertThat(adopt(story, TCP, State.SYN_SENT, order -> {})).isEqualTo(FlowCommandAbi.ORDER_DONE);
@@ -83,7 +83,7 @@ class AdoptionTest extends SurroundedTest {
     }
 
     @Test
-    void the_later_of_two_sni_connections_from_one_client_port_is_kept() {
+    void migration_keeps_the_newer_of_two_sni_connections_from_the_same_client_port() {
         run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(1, Setup.HZ / 4)))
                     .isEqualTo(FlowCommandAbi.ORDER_DONE);
@@ -94,7 +94,7 @@ class AdoptionTest extends SurroundedTest {
     }
 
     @Test
-    void a_running_sni_connection_is_not_mistaken_for_an_ended_connection_with_the_same_start_time() {
+    void migration_copies_an_open_sni_connection_that_began_at_the_same_time_as_an_ended_one() {
         run(Family.V4, story -> {
             assertThat(adopt(story, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
             assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);

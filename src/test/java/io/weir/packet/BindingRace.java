@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * Races client data against the target's answers on SNI connections. One thread sends for the clients and another for
- * the targets, and both work on the same connection at the same time.
+ * Tests connections that are routed by SNI for race conditions. One thread sends the clients' data, and another sends
+ * the targets' replies. Both threads work on the same connection at the same time.
  */
 final class BindingRace {
 
@@ -22,7 +22,8 @@ final class BindingRace {
     private static final int FIRST_PORT = 20_000;
 
     /**
-     * In the first round, client data races with the SYN-ACK. In the second, it races with the ACK of the ClientHello.
+     * In the first round, client data races with the target's SYN-ACK. In the second round, client data races with the
+     * target's ACK of the ClientHello.
      */
     private static final int ROUNDS = 2;
 

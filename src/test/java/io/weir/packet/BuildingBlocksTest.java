@@ -93,7 +93,7 @@ class BuildingBlocksTest {
     }
 
     @Test
-    void an_event_leaves_a_flow_record_unchanged_if_another_flow_has_reused_it() {
+    void a_late_update_for_an_ended_flow_does_not_change_the_flow_that_reused_its_record() {
         for (int event = 0; event < 3; event++) {
             assertThat(change(1, event)).isEqualTo(CHANGED);
             assertThat(change(2, event)).isEqualTo(UNCHANGED);

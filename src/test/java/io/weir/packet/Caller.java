@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A test connection to a listener with SNI routes. This class builds the packets as each end sees them, and runs the
- * steps that many test cases share. A test case may override the fields. Stream offsets count from the first data byte.
+ * A test connection to a listener with SNI routes. This class builds the packets as the client and the target see them,
+ * and runs the steps that many test cases share. A test case may override the fields. Offsets in the TCP stream are
+ * relative: the first data byte has offset 0.
  */
 final class Caller {
 
@@ -94,7 +95,7 @@ final class Caller {
         return bytes(0, stream.length);
     }
 
-    /** A segment that the data path generates on behalf of the client. */
+    /** The segment with the client's bytes in this range, as the data path generates it on the client's behalf. */
     Packet fed(int from, int to) {
         return bytes(from, to).withIdentification(0);
     }
@@ -206,7 +207,7 @@ final class Caller {
                 .answered(HELLO_TAKEN, RejectRows.answer(segment, ack).frame());
     }
 
-    /** Expects the data path to replace the step's packet with the first SYN to the target. */
+    /** Expects the data path to replace the packet of {@code step} with the first SYN to the target. */
     void calls(Step step) {
         step.counting(target, Count.SYNS).sent(story.forwarded(call(), target));
     }
@@ -236,15 +237,17 @@ final class Caller {
         return step.counting(target, Count.HANDSHAKES).confirming(target);
     }
 
-    /** Expects the data path to consume the step's packet and to send these buffered segments to the target. */
+    /**
+     * Expects the data path to consume the packet of {@code step}, and to send these buffered segments to the target.
+     */
     void replays(Step step, List<Packet> segments) {
         step.feeding(segments).dropped(HELLO_TAKEN);
         segments.forEach(this::asks);
     }
 
     /**
-     * Sends the target's SYN-ACK, and then exchanges data in both directions. Use this method only if the data path has
-     * not acknowledged any client data.
+     * Sends the target's SYN-ACK, expects the buffered client data to be resent, and then exchanges data in both
+     * directions. Use this method only if the data path has not acknowledged any client data.
      */
     void isAnswered() {
         replays(confirmed(story.target(synAck())), replay(offeredMss));
@@ -300,8 +303,8 @@ final class Caller {
     }
 
     /**
-     * Checks that the ClientHello timer fires for this connection after the given time and no sooner. The timer injects
-     * a segment, whose result is returned.
+     * Checks that this connection's SNI routing timer fires after the given time and no sooner. The timer injects an
+     * empty segment on the client's behalf. Returns the step that checks how the data path handles that segment.
      */
     Step isWokenAfter(double seconds) {
         Packet wakeup = fed(stream.length, stream.length);

@@ -21,20 +21,21 @@ public final class ClientHello {
 
     private ClientHello() {}
 
-    /** A short hello that ends with the server name. */
+    /** Builds a short ClientHello whose only extension is the server name. */
     public static byte[] of(String name) {
         return records(message(name(name)), RECORD_MOST);
     }
 
-    /** A hello of the given length that ends with {@link Tenants#NAME}. */
+    /** Builds a ClientHello of the given length. Its last extension is the server name {@link Tenants#NAME}. */
     static byte[] ofLength(int bytes) {
         int second = bytes > RECORD_MOST + 5 ? 5 : 0;
         return records(message(filler(bytes - of(Tenants.NAME).length - 4 - second), name(Tenants.NAME)), RECORD_MOST);
     }
 
     /**
-     * A hello like a browser's: GREASE (RFC 8701), a key share of the given size and an encrypted hello, in random
-     * order. The encrypted hello contains a decoy that looks like the name of another route.
+     * Builds a ClientHello like a browser's. Its extensions are in random order. They include GREASE values (RFC 8701),
+     * a key share of the given size, and an Encrypted Client Hello (ECH). The ECH payload is a decoy: it looks like a
+     * server name extension for a different SNI route.
      */
     static byte[] ofBrowser(String name, int keyShare, Random random) {
         List<byte[]> extensions = new ArrayList<>(List.of(
@@ -48,7 +49,10 @@ public final class ClientHello {
         return message(extensions.toArray(byte[][]::new));
     }
 
-    /** Builds the handshake message. Without extensions, their length field is omitted too, as before TLS 1.2. */
+    /**
+     * Builds the handshake message. If there are no extensions, it also omits the extensions' length field, as clients
+     * before TLS 1.2 did.
+     */
     static byte[] message(byte[]... extensions) {
         byte[] ciphers = {0x2a, 0x2a, 0x13, 1, 0x13, 2};
         return join(

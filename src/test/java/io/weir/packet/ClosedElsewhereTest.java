@@ -98,7 +98,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void an_inherited_idle_flow_gets_three_tcp_probes_and_is_probed_again_after_a_fin() {
+    void an_idle_flow_taken_over_from_a_peer_gets_three_tcp_probes_and_three_more_after_a_fin() {
         runReplicating(Family.V4, story -> {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             report(story, peerFlow(story), 0);
@@ -112,7 +112,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_is_taken_over_and_probed_if_it_is_replicated_after_its_last_packet_arrived(Family family) {
+    void a_node_takes_over_and_probes_a_flow_whose_replica_arrives_after_the_clients_fin_or_rst(Family family) {
         for (int last : new int[] {RST, FIN | ACK}) {
             runReplicating(family, story -> {
                 story.path()
@@ -182,7 +182,12 @@ class ClosedElsewhereTest extends SurroundedTest {
         for (int close : new int[] {FIN | ACK, RST}) {
             runReplicating(Family.V4, story -> {
                 takeOverDsrFlow(story);
-                story.path().pass(Hook.XDP, Side.CLIENTS, story.tcp(CLIENT, VIP, close).frame(), 0);
+                story.path()
+                        .pass(
+                                Hook.XDP,
+                                Side.CLIENTS,
+                                story.tcp(CLIENT, VIP, close).frame(),
+                                0);
                 story.later(10);
 
                 report(story, dsrFlow(story, PeerFlows.AGE.plusSeconds(8)), 0);

@@ -113,7 +113,7 @@ final class ClosingRows {
                                     story.handshake();
                                     story.answers(story.tcp(TARGET, CLIENT, FIN | ACK));
                                     story.asks(story.tcp(
-                                            // the FIN was forged, and the client continues to send
+                                            // a forged FIN: the real client has not closed, and continues to send
                                             CLIENT, VIP, FIN | ACK, 7, 7));
                                     assertStates(story, State.CLOSING, FIN_CLIENT | FIN_TARGET);
                                     otherVip(story);

@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Test cases for two connections with the same addresses and ports at an SNI listener. A connection that completes its
- * handshake replaces the earlier connection. A forged connection has no effect.
+ * Test cases for a new connection that has the same addresses and ports as an earlier one, at an SNI listener. If the
+ * new connection completes its handshake, it replaces the earlier one. Spoofed packets, which cannot complete a
+ * handshake, must not affect the earlier connection.
  */
 final class ContestRows {
 

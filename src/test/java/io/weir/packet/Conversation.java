@@ -24,7 +24,10 @@ final class Conversation {
 
     private static final byte[] RESPONSE = ClientHello.noise(90);
 
-    /** The sections of a packet's path. FED holds the packets that the data path has injected into its own host. */
+    /**
+     * Where a packet in flight is. FED is for packets that the data path has generated and sent to itself, to be
+     * processed like packets from the client.
+     */
     enum Leg {
         FROM_CLIENT,
         FED,
@@ -98,7 +101,7 @@ final class Conversation {
         }
     }
 
-    /** Makes the target retransmit its unacknowledged bytes. The target sends its FIN only after the client's FIN. */
+    /** Makes the target retransmit its unacknowledged bytes. Includes its FIN if it has received the client's FIN. */
     void targetRepeats() {
         if (accepted) {
             int end = RESPONSE.length + (delivered() > stream.length ? 1 : 0);
@@ -110,7 +113,10 @@ final class Conversation {
         }
     }
 
-    /** Advances the time and runs the timer. The timer is shared, so no other connection may have a timeout pending. */
+    /**
+     * Advances the clock and runs the data path's SNI timer. That timer serves all connections, so call this only when
+     * no other connection has a timeout pending.
+     */
     void later(double seconds) {
         settle(Leg.FED);
         model.later(seconds);

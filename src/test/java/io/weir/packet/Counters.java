@@ -14,8 +14,8 @@ import java.util.TreeSet;
  *
  * @param reasons the number of packets for each reason code; zero counts are omitted
  * @param targets the counters of each target; zero counts are omitted
- * @param connections the number of active confirmed flows; the keys have the form "proxy to target"
- * @param flows the number of confirmed flows, including ended flows that expiry has not removed yet
+ * @param connections the number of connections opened so far, by proxy id and target index, with keys like "1 to 2"
+ * @param flows the number of flows that completed their handshake and are still in the table, even if they have ended
  */
 public record Counters(
         Map<Reason, Long> reasons, Map<Integer, Map<Count, Long>> targets, Map<String, Long> connections, long flows) {

@@ -58,7 +58,8 @@ public final class DataPath implements AutoCloseable {
     private Modes modes = Modes.NONE;
     private Pooling pooling = Pooling.NONE;
     private boolean forgetsSums;
-    private Counters last; // cached counters after the last packet; reset when they may have changed
+    // The counters as read after the last packet, or null if they may have changed since.
+    private Counters last;
     private long knownCount;
     private Map<String, Long> known = Map.of();
 
@@ -111,7 +112,8 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Adds an address to this host while the steps run. The maps are not updated, as if the node's process were dead.
+     * Adds an IP address to this host while {@code steps} runs. The BPF maps do not learn of the address, as would
+     * happen if Weir's control plane were not running.
      */
     void withLocalAddress(IpAddress address, Runnable steps) {
         surroundings.change("ip route add local " + address + " dev lo table local");
@@ -132,7 +134,7 @@ public final class DataPath implements AutoCloseable {
     /** Runs the flow expiry timer as often as possible until the work completes. Throws if the work fails. */
     void expireDuring(CompletableFuture<?> work) throws Exception {
         while (!work.isDone()) {
-            objects.startExpiry(); // restarting the timer makes it scan the next slice sooner
+            objects.startExpiry(); // a restart makes the timer scan the next part of the flow table sooner
             try {
                 work.get(2, TimeUnit.MILLISECONDS);
             } catch (TimeoutException goesOn) {
@@ -182,7 +184,10 @@ public final class DataPath implements AutoCloseable {
         return shadows;
     }
 
-    /** Passes a frame to a BPF program as if it arrived on {@code side}. At egress, the frame goes to the clients. */
+    /**
+     * Passes a frame to a BPF program as if it arrived on {@code side}. For the egress hook, the frame is treated as
+     * leaving through the client-facing interface.
+     */
     public Outcome run(Hook hook, Side side, byte[] frame) {
         return run(hook, side, frame, 0);
     }
@@ -221,14 +226,18 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Stops simulating the NIC's checksum. Use this if the programs resize packets: the kernel then discards that
-     * checksum, but BPF_PROG_TEST_RUN would still verify it and fail.
+     * Turns off the simulation of CHECKSUM_COMPLETE, in which the NIC supplies the packet's checksum. Use this if the
+     * programs resize packets. The kernel stops updating the checksum of a resized packet, but BPF_PROG_TEST_RUN would
+     * still verify it and fail.
      */
     public void forgetSums(boolean forgets) {
         forgetsSums = forgets;
     }
 
-    /** Enables the queue for out-of-order fragments. Any interface will do, because these tests transmit nothing. */
+    /**
+     * Enables the queue in which IP fragments wait if they arrive out of order. The queue needs an interface. Any
+     * interface will do, because these tests transmit nothing.
+     */
     void openLine() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment line = NodeAbi.WaitingLine.LAYOUT.allocate(arena);

@@ -179,7 +179,8 @@ public final class DataPathTables implements AutoCloseable {
     }
 
     /**
-     * Reads a confirmed record. A replaced flow may still be in the table next to a live flow with the same addresses.
+     * Adds the record of a flow that is past its handshake to the maps. An ended flow (state REPLACED) stays in the
+     * table until it is freed, so a live flow can have the same addresses. The live flow takes precedence.
      */
     private void readConfirmed(
             Stored record, Map<Tables.Key, Tables.Flow> flows, Map<Tables.Key, Tables.Totals> totals, long now) {
@@ -217,14 +218,14 @@ public final class DataPathTables implements AutoCloseable {
         };
     }
 
-    /** Returns the number of flows past their handshake, as counted by the expiry timer. */
+    /** Returns the number of this node's flows that have completed their handshake, from the expiry timer's state. */
     public long flowCount() {
         try (Arena arena = Arena.ofConfined()) {
             return NodeAbi.Expiry.FLOWS.get(expiry(arena));
         }
     }
 
-    /** Overwrites the expiry timer's flow count, treating all flows as TCP. Call it before the timer starts. */
+    /** Makes the data path believe that it has this many flows, all TCP. Call this before the expiry timer starts. */
     void pretend(long flows) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment expiry = expiry(arena);
@@ -268,12 +269,15 @@ public final class DataPathTables implements AutoCloseable {
         earlier(FlowAbi.Flow.SEEN, flow, jiffies);
         earlier(FlowAbi.Flow.CREATED, flow, jiffies);
         if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP && !isHalfOpen(record.number(FlowAbi.Flow.STATE))) {
-            earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies); // UDP keeps the time of its last target check here
+            earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies); // for UDP: when the target was last checked
         }
         earlier(FlowAbi.Flow.HOP_CHECKED, flow, jiffies / MOMENT);
     }
 
-    /** Pauses expiry during the work, because writing back a whole bucket would undo a concurrent removal. */
+    /**
+     * Runs the work while the expiry timer is paused. The work writes whole buckets of the flow table back, which would
+     * restore any flow that the timer had removed in the meantime.
+     */
     private void whileExpiryRests(Runnable work) {
         try (Arena arena = Arena.ofConfined();
                 MappedArray settings = map(MapShape.SETTINGS).map()) {
@@ -357,7 +361,7 @@ public final class DataPathTables implements AutoCloseable {
         }
     }
 
-    /** Ages a token bucket by moving its refill time into the past. */
+    /** Simulates elapsed time for a token bucket, by moving the time at which it is full {@code by} earlier. */
     private static void fuller(MemorySegment fullAt, long by) {
         fullAt.set(JAVA_LONG, 0, Math.max(0, fullAt.get(JAVA_LONG, 0) - by));
     }
@@ -455,7 +459,8 @@ public final class DataPathTables implements AutoCloseable {
 
     private static Tables.PieceKey pieceKey(MemorySegment key) {
         Family family = FlowRecords.FragmentKey.FAMILY.get(key) == Abi.FAMILY_V4 ? Family.V4 : Family.V6;
-        // The C code stores the identification in network byte order; in IPv4 it uses two of the four bytes.
+        // The four-byte field holds the IP identification in network byte order. An IPv4 identification has only 16
+        // bits, which are the upper half.
         int identification = FlowRecords.FragmentKey.IDENTIFICATION.getInt(key);
         return new Tables.PieceKey(
                 Addresses.get(FlowRecords.FragmentKey.SOURCE, key, family),

@@ -50,7 +50,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_direct_connection_from_the_port_of_a_deleted_flow_is_not_reset(Family family) {
+    void a_connection_that_bypasses_the_vip_is_not_reset_if_it_reuses_a_deleted_flows_port(Family family) {
         run(family, story -> {
             story.handshake();
             delete(story);

@@ -146,7 +146,7 @@ final class DirectReturnRows {
                         }),
                 row(way, "unverified connections get half of the table, and leave the rest to other modes", direct -> {
                             Story story = direct.story();
-                            story.node(setup -> setup.withHighWatermark(3)); // the table holds four flows
+                            story.node(setup -> setup.withHighWatermark(3)); // 3/4 of a table of four flows
                             direct.connects(CLIENT, TARGET);
                             direct.connects(OTHER_CLIENT, TARGET);
                             direct.reaches(TARGET, story.syn(FAR_CLIENT, VIP), step -> step.counting(Count.SYNS));

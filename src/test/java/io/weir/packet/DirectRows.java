@@ -134,7 +134,7 @@ final class DirectRows {
         return story.tcp(TARGET, CLIENT, SYN | ACK, 5, DIRECT_ISN + 1);
     }
 
-    /** A segment without data that has the sequence numbers of another connection. */
+    /** Returns a TCP segment without data. Its sequence numbers do not belong to the connection under test. */
     private static Packet bare(Story story, Role from, Role to, int flags) {
         return Packet.between(
                 story.family(),

@@ -44,7 +44,7 @@ record DirectWay(DirectReturn way, boolean crosses) {
         return setup.withSlots(new Setup.Slice(Setup.GROUP, clients), List.of(Setup.index(target, outer(clients))));
     }
 
-    /** Converts a peer's flow to this variant of direct return. */
+    /** Returns a copy of a replicated flow that uses this variant of direct server return, with the given target. */
     FlowRecord of(FlowRecord flow, Role target) {
         Endpoint place =
                 new Endpoint(target.address(outer(flow.vip().address().family())), Optional.empty(), target.port());

@@ -59,7 +59,8 @@ public final class Dissector {
     }
 
     /**
-     * Parses an IPv4 header. {@code inside} is empty, or names the header that quotes this possibly truncated packet.
+     * Parses an IPv4 header. {@code inside} is "quoted " for a packet that is quoted in an ICMP error, and empty
+     * otherwise. A quoted packet may be truncated.
      */
     private void ipv4(int at, int end, String inside) {
         int header = (u8(at) & 15) * 4;

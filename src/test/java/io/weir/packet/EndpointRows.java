@@ -139,7 +139,8 @@ final class EndpointRows {
         return List.of(
                 Row.of("with direct return, a frame from another server of the VIP is not balanced again", story -> {
                             servesWithPeer(story);
-                            // This caches the next hop, which the fast path for SYNs needs.
+                            // Forward one SYN first to cache the target's next hop. Without that, later SYNs would not
+                            // take the fast path.
                             expectSynForwarded(story, OTHER_CLIENT);
                             Packet reply = story.tcp(VIP, CLIENT, ACK);
                             for (Packet packet : List.of(

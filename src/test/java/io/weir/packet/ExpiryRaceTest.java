@@ -45,7 +45,7 @@ class ExpiryRaceTest {
             path.hand(Hook.XDP, Side.CLIENTS, syn, 0);
             path.hand(Hook.XDP, Side.SERVERS, synAck, 0);
             path.hand(Hook.XDP, Side.CLIENTS, ack, 0);
-            path.hand(Hook.XDP, Side.CLIENTS, ack, 0); // expiry may have locked the entry when the first SYN arrived
+            path.hand(Hook.XDP, Side.CLIENTS, ack, 0); // repeated in case expiry had locked the flow's entry
         }
     }
 

@@ -76,7 +76,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_late_answer_reactivates_a_flow_after_its_idle_timeout(Family family) {
+    void a_packet_from_the_target_reactivates_a_flow_after_its_idle_timeout(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(Setup.ESTABLISHED_SECONDS + 1);
@@ -139,7 +139,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_silent_flow_ends_when_its_target_resets_it(Family family) {
+    void an_idle_timed_out_flow_is_removed_after_its_target_sends_an_rst(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(Setup.ESTABLISHED_SECONDS + 1);
@@ -163,7 +163,7 @@ class ExpiryTest extends SurroundedTest {
             story.later(Setup.CLOSING_SECONDS + 1);
             story.path().objects().startExpiry();
             await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
-            story.asks(story.tcp(CLIENT, VIP, ACK)); // the RST was forged
+            story.asks(story.tcp(CLIENT, VIP, ACK)); // the client continues, as if the RST had been forged
             assertThat(story.path().active(Setup.PROXY, Setup.index(TARGET, family)))
                     .isEqualTo(1);
         });
@@ -171,7 +171,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void silent_flows_past_their_idle_timeout_are_evicted_when_the_table_fills(Family family) {
+    void idle_timed_out_flows_are_evicted_when_the_table_fills(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(Setup.ESTABLISHED_SECONDS + 1);
@@ -181,7 +181,7 @@ class ExpiryTest extends SurroundedTest {
             story.client(syn)
                     .ending(TARGET)
                     .counting(Count.SYNS)
-                    .sent(story.forwarded(syn)); // the idle flow was already counted as ended
+                    .sent(story.forwarded(syn)); // CLIENT's idle flow has already left the active count
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
             Packet ack = story.tcp(OTHER_CLIENT, VIP, ACK);
@@ -197,7 +197,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void closing_flows_and_replaced_flows_expire_early_and_are_counted_once(Family family) {
+    void closed_flows_and_flows_replaced_by_a_new_syn_expire_early_and_are_counted_as_ended_once(Family family) {
         run(family, story -> {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             Packet reset = story.tcp(TARGET, OTHER_CLIENT, RST);
@@ -220,7 +220,10 @@ class ExpiryTest extends SurroundedTest {
         });
     }
 
-    /** 32-bit jiffies wrap after 49 days, so two timestamps can be compared only within half of that time. */
+    /**
+     * Timestamps are 32-bit jiffies, which wrap after 49 days. So an age of more than half of that time cannot be
+     * computed by a plain subtraction.
+     */
     @ParameterizedTest
     @EnumSource(Family.class)
     void the_age_of_a_long_lived_connection_does_not_wrap_around(Family family) {
@@ -236,7 +239,7 @@ class ExpiryTest extends SurroundedTest {
                 rest(story, 0);
                 passAll(story);
             }
-            story.answers(story.tcp(TARGET, CLIENT, RST)); // too late to count as a failed connection
+            story.answers(story.tcp(TARGET, CLIENT, RST)); // must not count as an early reset, because the flow is old
         });
     }
 
@@ -288,7 +291,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_client_rst_is_trusted_when_the_table_is_nearly_full(Family family) {
+    void a_flow_reset_by_its_client_expires_early_when_the_table_is_nearly_full(Family family) {
         run(family, story -> {
             story.node(setup -> setup.withHighWatermark(2));
             story.handshake();
@@ -309,7 +312,7 @@ class ExpiryTest extends SurroundedTest {
             story.exchange();
             story.handshake();
             story.handshake(OTHER_CLIENT, VIP, TARGET);
-            story.asks(story.tcp(CLIENT, VIP, RST)); // the RST may be forged, so the flow must be kept
+            story.asks(story.tcp(CLIENT, VIP, RST)); // a client's RST may be forged, so expiry must keep the flow
             story.later(Setup.CLOSING_SECONDS + 1);
             story.path().objects().startExpiry();
             await(
@@ -345,7 +348,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_unverified_connection_times_out_like_an_established_one_and_is_not_counted_as_failed(Family family) {
+    void a_handshake_whose_syn_ack_came_on_the_wrong_interface_is_not_counted_as_timed_out(Family family) {
         run(family, story -> {
             HandshakeRows.unproven(story);
             story.later(Setup.SYN_SECONDS + 1);
@@ -391,7 +394,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_deleted_by_an_operator_is_counted_once_and_its_client_is_reset(Family family) {
+    void a_flow_deleted_by_an_operator_is_counted_as_ended_once_and_its_client_is_reset(Family family) {
         run(family, story -> {
             story.node(setup -> setup.withTotals().withEvents());
             story.handshake();
@@ -407,7 +410,7 @@ class ExpiryTest extends SurroundedTest {
             await(story, () -> story.path().tables().read().totals().size() == 1);
             assertThat(story.path().counters().since(before).targets())
                     .isEqualTo(Map.of(Setup.index(TARGET, family), Map.of(Count.ACTIVE, -1L)));
-            passAll(story); // the record is kept, however often expiry scans it
+            passAll(story); // the deleted flow's record survives further expiry scans
             story.path().forgetSums(true);
             for (int flags : new int[] {ACK, FIN | ACK}) {
                 Packet packet = story.tcp(CLIENT, VIP, flags);
@@ -426,7 +429,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_deleted_flow_resets_its_client_even_if_the_port_had_an_earlier_connection(Family family) {
+    void the_client_of_a_deleted_flow_is_reset_even_if_the_flow_reused_a_client_port(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(2);
@@ -453,7 +456,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void deleted_flows_are_evicted_when_the_table_fills(Family family) {
+    void records_of_flows_deleted_by_an_operator_are_evicted_when_the_table_fills(Family family) {
         run(family, story -> {
             story.handshake();
             story.path().tables().end(story.key(CLIENT, VIP, TCP));

@@ -91,7 +91,7 @@ class FlowRaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_datagram_does_not_duplicate_a_flow_that_another_processor_is_confirming(Family family) {
+    void two_cpus_that_establish_the_same_udp_flow_at_once_create_only_one_flow(Family family) {
         Packet request = Packet.between(
                 family, Role.CLIENT, Role.VIP, new Transport.Udp(1, Role.VIP.port(), true, new byte[20]));
         List<byte[]> frames = IntStream.rangeClosed(1, 7)
@@ -130,10 +130,11 @@ class FlowRaceTest {
     }
 
     /**
-     * Runs rounds in which two threads open connections in one empty bucket. Returns a histogram of the number of
-     * handshakes per round.
+     * Lets two threads send SYNs into the same empty bucket of the flow table, and repeats this for many rounds.
+     * Returns a histogram: the key is the number of half-open flows after a round, and the value is the number of such
+     * rounds.
      *
-     * @param apart the difference between the first client ports of the two threads
+     * @param apart the difference between the first client ports of the two threads; 0 makes both send the same SYNs
      */
     private static Map<Long, Integer> roundsByHandshakes(Family family, int each, int apart) {
         try (Surroundings surroundings = new Surroundings()) {
@@ -158,7 +159,7 @@ class FlowRaceTest {
         }
     }
 
-    /** Opens connections from the given number of ports. */
+    /** Sends one SYN from each of {@code ports} consecutive client ports, starting at {@code port}. */
     private static void begin(DataPath path, Family family, int port, int ports, AtomicInteger ready) {
         List<byte[]> syns = IntStream.range(port, port + ports)
                 .mapToObj(from -> packet(family, Role.CLIENT, from, Role.VIP, Role.VIP.port(), SYN)
@@ -184,7 +185,7 @@ class FlowRaceTest {
         Thread.ofPlatform().start(work);
     }
 
-    /** The number of client ports needed to keep the buckets full. */
+    /** The number of ports that each client needs to keep all buckets of the flow table full. */
     private static int ports(Family family) {
         return 32 * (family == Family.V4 ? 30 : 15) / TARGETS.size();
     }
@@ -235,7 +236,7 @@ class FlowRaceTest {
         return Packet.between(family, from, to, segment);
     }
 
-    /** Sends the packets of a few connections at a time, in connection order or in random order. */
+    /** Repeatedly picks a random connection and sends eight of its packets. Checks every forwarded packet. */
     private void send(DataPath path, List<List<Passage>> connections, int number, AtomicLong sent) {
         Random random = Seed.random(seed + number);
         for (int i = 0; i < PACKETS; i += 8) {

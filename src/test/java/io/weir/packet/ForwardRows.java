@@ -237,7 +237,10 @@ final class ForwardRows {
                         }));
     }
 
-    /** Returns a test case that sends the same SYN twice. Only the kernel's stack can reach the given target. */
+    /**
+     * Returns a test case for a target that the data path cannot send to by itself. The client sends the same SYN
+     * twice. Each SYN must be translated and then left to the kernel's stack.
+     */
     private static Row toTarget(String sentence, Role target, Reason reason) {
         return Row.of(sentence, story -> {
                     story.weights(target);
@@ -254,8 +257,9 @@ final class ForwardRows {
     }
 
     /**
-     * Returns a test case in which the kernel's stack must forward data in both directions. Replies are not translated
-     * at ingress, because the stack would drop an incoming packet whose source is the VIP.
+     * Returns a test case in which the data path must leave packets of both directions to the kernel's stack. A reply
+     * must pass ingress without NAT. NAT would set its source to the VIP, and the stack drops incoming packets with
+     * that source.
      */
     private static Row obstructed(String sentence, Reason reason, UnaryOperator<Packet> change) {
         return Row.of(sentence, story -> {
@@ -268,7 +272,7 @@ final class ForwardRows {
                 .counting(reason, Reason.REPLY_BY_STACK);
     }
 
-    /** Sends a packet from the target, and expects it to be counted but not translated. */
+    /** Sends a packet from the target, and expects the data path to count it as a reply without applying NAT. */
     private static Step seenOnly(Story story, Packet packet) {
         return story.target(packet)
                 .counting(Count.PACKETS_REPLY)

@@ -54,7 +54,7 @@ final class FullNatRows {
                 Row.of("in full NAT the target sees this host's address, and its answers reach the client", story -> {
                     Translated connection = fullNat(story).of(FAR_CLIENT).connects();
                     connection.exchanges();
-                    connection.exchanges(); // the next hops are cached now, so this takes the fast path
+                    connection.exchanges(); // uses the fast path, because the next hops are cached
                     connection.answers(connection.reply(FIN | ACK));
                     connection.asks(connection.request(FIN | ACK));
                 }),
@@ -168,8 +168,8 @@ final class FullNatRows {
                     Translated itself = Translated.usual(story).of(TARGET).fromPort(40_000);
                     itself.begins();
                     Packet synAck = itself.reply(story.synAck(TARGET, TARGET));
-                    // The client is also the target here, so Step would count this reply as a request. Correct for
-                    // that.
+                    // The client has the target's address here, so the test's Step class expects this reply to be
+                    // counted as a request. Move the expected counts to the reply counters.
                     int bytes = synAck.network().length;
                     story.target(synAck)
                             .counting(TARGET, Count.PACKETS_FORWARD, -1)
@@ -318,8 +318,8 @@ final class FullNatRows {
     }
 
     /**
-     * Sends a packet and expects it to be counted for its target. The data path counts before it looks up the route, so
-     * even an unsent packet is counted.
+     * Sends a client's packet and expects the target's counters to include it. The data path updates the counters
+     * before it looks up the route, so a packet is counted even if it cannot be forwarded.
      */
     static Step told(Story story, Packet packet, Role target) {
         return story.client(packet)

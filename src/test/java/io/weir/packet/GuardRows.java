@@ -118,7 +118,8 @@ final class GuardRows {
                             protect(story);
                             story.client(toPort(story.syn(NEAR_LINK_TARGET, TARGET), SSH))
                                     .passed(Reason.NOT_SERVICE);
-                            // This target's address arrives on the wrong interface, so the packet is forged.
+                            // The source is a target's address, but that target is behind another interface. So the
+                            // packet is forged.
                             story.client(toPort(story.syn(OTHER_TARGET, TARGET), SSH))
                                     .dropped(Reason.PROTECTED);
                         })

@@ -96,7 +96,7 @@ final class GuestRows {
                         .cramped());
     }
 
-    /** Runs a handshake while the flow table is full, and returns its last packet. */
+    /** Runs a TCP handshake while the flow table is full, and returns the client's final ACK. */
     private static Packet withoutRoom(Story story) {
         Packet syn = story.syn(OTHER_CLIENT, VIP);
         story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));

@@ -93,7 +93,8 @@ final class HelloFormRows {
                             caller.isSettled();
                         },
                         CONNECTION_UNKNOWN),
-                // A test run does not show the outermost VLAN tag, which the kernel stores in the packet's metadata.
+                // The kernel stores the outermost VLAN tag in the packet's metadata, so that tag is missing from the
+                // output of BPF_PROG_TEST_RUN.
                 Tenants.row("generated packets carry the client's VLAN tag", (story, caller) -> {
                     caller.getsCookie(caller.syn().tagged(7));
                     caller.calls(caller.hello().tagged(7), Outcome.ROUTED);

@@ -46,7 +46,7 @@ final class HelloModel {
         age += begun ? seconds : 0;
     }
 
-    /** The number of contiguous bytes received. */
+    /** The number of bytes received from the start of the stream up to the first gap. */
     int whole() {
         return kept.nextClearBit(0);
     }
@@ -63,8 +63,8 @@ final class HelloModel {
     }
 
     /**
-     * Whether the data path is allowed to connect to a target yet. It may connect to the default target early, as soon
-     * as the bytes cannot match any SNI route.
+     * Whether the data path may connect to a target now. It need not always wait for a server name: if the client's
+     * stream matches no SNI route, it may connect to the default target once the first bytes have arrived.
      */
     boolean mayCall() {
         return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);

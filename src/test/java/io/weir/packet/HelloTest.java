@@ -21,7 +21,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests many connections to a listener with SNI routes. Each {@link Conversation} uses a random family and hook. */
+/**
+ * Tests many connections to a listener with SNI routes. Each {@link Conversation} uses IPv4 or IPv6, and XDP or TC, at
+ * random.
+ */
 @KernelTest
 class HelloTest extends SurroundedTest {
 
@@ -130,13 +133,13 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void connections_match_the_model_under_loss_duplication_reordering_and_delay() {
+    void sni_routing_matches_the_reference_model_under_loss_duplication_reordering_and_delay() {
         times(200, this::histories);
     }
 
     @Test
     @Tag("slow")
-    void connections_match_the_model_in_a_long_random_run() {
+    void sni_routing_matches_the_reference_model_in_a_long_random_run() {
         times(5000, this::histories);
     }
 
@@ -159,7 +162,8 @@ class HelloTest extends SurroundedTest {
             for (forger.port = 30_000; forger.port < 45_000; forger.port++) {
                 forger.isn = 1_000_000 + random.nextInt(1 << 30);
                 forger.cookie = Tcp.in(pass(forger.syn())).sequence() + (1 << 30);
-                // Forge only a few ACKs, because each has a chance of 1 in 2^24 to match an older valid SYN cookie.
+                // Forge only a few ACKs. Each has a chance of 1 in 2^24 to be accepted as a valid SYN cookie, which
+                // would fail the test.
                 if (forger.port % 200 < 2) {
                     pass(forger.hello());
                 }
@@ -206,8 +210,8 @@ class HelloTest extends SurroundedTest {
             Caller calling = reading.next();
             Caller repeating = calling.next();
             int end = reading.stream.length;
-            // Test one eviction at a time, because the data path could remember two evicted connections in the same
-            // slot.
+            // Evict one connection at a time. The data path remembers evicted connections in slots, and a second
+            // eviction could overwrite the first one's slot.
             givesWayAfter(reading, 50, () -> {});
             story.client(reading.bytes(50, end)).answered(Reason.CONNECTION_UNKNOWN, reading.reset());
 
@@ -233,7 +237,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_syn_cookie_is_rejected_after_two_periods_or_with_other_addresses_or_options() {
+    void a_syn_cookie_is_rejected_if_it_has_expired_was_altered_or_comes_from_another_port() {
         times(1, random -> {
             Caller caller = new Caller(story);
             Caller late = caller.next();
@@ -261,7 +265,7 @@ class HelloTest extends SurroundedTest {
     void a_syn_cookie_stays_valid_for_the_whole_hello_timeout() {
         times(1, random -> {
             Caller caller = new Caller(story);
-            path.hellos().configure(8 * 32_000, true); // eight times the default cookie period
+            path.hellos().configure(8 * 32_000, true); // a hello timeout of 8 default SYN cookie periods
             path.hellos().enterPeriod(800);
             caller.getsCookie();
             path.hellos().enterPeriod(808);
@@ -305,7 +309,7 @@ class HelloTest extends SurroundedTest {
                 } else if (random.nextBoolean()) {
                     conversation.targetRepeats();
                 } else {
-                    double seconds = 0.35 * (1 << random.nextInt(6)); // no sum of these pauses is close to a timeout
+                    double seconds = 0.35 * (1 << random.nextInt(6)); // the total pause is never close to a timeout
                     if (seconds < left) {
                         left -= seconds;
                         conversation.later(seconds);

@@ -56,7 +56,12 @@ final class Hellos {
         EVICTED
     }
 
-    /** The side effects of a packet: the ClientHello counters that it incremented and the frames that it injected. */
+    /**
+     * The side effects of one packet in SNI routing.
+     *
+     * @param counted the ClientHello counters that the packet incremented
+     * @param fed the frames that the data path generated on behalf of the client
+     */
     record Effects(List<Outcome> counted, List<byte[]> fed) {
         static final Effects NONE = new Effects(List.of(), List.of());
     }
@@ -83,7 +88,7 @@ final class Hellos {
         return new Effects(counted(), fed());
     }
 
-    /** Returns the frames that the data path has injected on behalf of clients since the last call. */
+    /** Returns the frames that SNI routing has generated on behalf of clients since the last call. */
     List<byte[]> fed() {
         return tap.take();
     }
@@ -107,7 +112,7 @@ final class Hellos {
         return counted;
     }
 
-    /** Returns the table slots of the SNI connections that are not connected to a target yet. */
+    /** Returns the table positions of the SNI-routed connections that have no connection to a target yet. */
     List<Integer> waiting() {
         List<Integer> places = new ArrayList<>();
         objects.map(MapShape.HELLO_SETS).forEach((key, set) -> {
@@ -122,7 +127,10 @@ final class Hellos {
         rewrite(hello -> TIMES.forEach(time -> time.set(hello, time.get(hello) - (long) (seconds * Setup.HZ))));
     }
 
-    /** Changes the configured jiffy rate so that the current time is in the middle of the given SYN cookie period. */
+    /**
+     * Makes the data path believe that it is in the middle of the given SYN cookie period. The data path computes the
+     * period from the jiffies counter and the configured HZ, so this method changes HZ.
+     */
     void enterPeriod(int period) {
         BpfMap map = objects.map(MapShape.SETTINGS);
         try (Arena arena = Arena.ofConfined()) {
@@ -142,8 +150,8 @@ final class Hellos {
     }
 
     /**
-     * Moves the time at which a target last declined SACK into the past. At the tests' jiffy rate, a day overflows 32
-     * bits, so the value is truncated just as the data path truncates it.
+     * Backdates the data path's record of when a target last declined SACK. At the tests' {@link Setup#HZ}, the jiffies
+     * of one day overflow 32 bits. This method truncates the length of a day to 32 bits, as the data path does.
      */
     void ageSackByDays(double days) {
         Field seen = HelloLayouts.TARGET_OPTIONS.field("sack_seen");
@@ -160,8 +168,8 @@ final class Hellos {
     }
 
     /**
-     * Erases the exact MSS values that the data path stores for SYN cookies. This simulates later SYNs that overwrite
-     * those values.
+     * Clears the cache of clients' exact MSS values, as later SYNs would by overwriting its entries. The data path must
+     * then use the rounded MSS in the SYN cookie.
      */
     void forgetExactMss() {
         long offset = HelloLayouts.SET.field("exact_mss").offset();
@@ -176,7 +184,10 @@ final class Hellos {
         });
     }
 
-    /** Runs the timer program once for both address families. The program needs an arbitrary TCP segment as input. */
+    /**
+     * Runs the SNI timer's BPF program once, which covers both address families. The program needs a TCP segment as
+     * input, but any segment will do.
+     */
     void tick() {
         byte[] frame = Packet.between(Family.V4, OTHER_CLIENT, VIP, new Tcp(1, 1, ACK, 0, 0, new byte[0], new byte[0]))
                 .frame();

@@ -2,10 +2,10 @@ package io.weir.packet;
 
 /** The places where the data path gets packets. */
 public enum Hook {
-    /** XDP. Packets that it passes on reach {@link #INGRESS}. */
+    /** The XDP hook. After XDP_PASS, a packet continues to TC ingress ({@link #INGRESS}). */
     XDP(2, 1),
     INGRESS(-1, 2),
-    /** TC egress, which sees replies that the kernel's stack sends. Client packets then arrive at {@link #INGRESS}. */
+    /** TC egress, which sees the replies of this host's network stack. Its tests send client packets to TC ingress. */
     EGRESS(-1, 2);
 
     private static final int XDP_TX = 3;

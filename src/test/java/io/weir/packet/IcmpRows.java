@@ -130,7 +130,7 @@ final class IcmpRows {
                             .ending(TARGET)
                             .counting(OTHER_TARGET, Count.SYNS)
                             .sent(story.forwarded(syn, OTHER_TARGET));
-                    // An ICMP error that quotes the SYN-ACK sent to the client belongs to the new, half-open flow.
+                    // The next ICMP error quotes the new SYN-ACK, so it must match the new, half-open flow.
                     Packet synAck = story.synAck(OTHER_TARGET, CLIENT);
                     Packet error = error(story, ROUTER, VIP, synAck.outOf(VIP), Integer.MAX_VALUE);
                     story.client(error)
@@ -228,7 +228,12 @@ final class IcmpRows {
                         .counting(Reason.REPLY_BY_STACK));
     }
 
-    /** Sends an ICMP error from the targets' side, and expects it to reach the client. */
+    /**
+     * Sends an ICMP error from the targets' side, and expects it to reach the client.
+     *
+     * @param wrong the packet that the error quotes when it is sent
+     * @param original the packet that the error must quote after translation
+     */
     static void answers(Story story, Role by, Packet wrong, Packet original, int quoted) {
         Packet error = error(story, by, CLIENT, wrong, quoted);
         Packet expected = error(story, by, CLIENT, original, quoted);
@@ -239,7 +244,12 @@ final class IcmpRows {
                 story.target(error), story.hook() == Hook.EGRESS ? expected : expected.routed(Side.CLIENTS, CLIENT));
     }
 
-    /** Sends an ICMP error from the clients' side, and expects it to reach the target. */
+    /**
+     * Sends an ICMP error from the clients' side, and expects it to reach the target.
+     *
+     * @param wrong the packet that the error quotes when it is sent
+     * @param original the packet that the error must quote after translation
+     */
     static void asks(Story story, Role by, Packet wrong, Packet original, int quoted) {
         Packet expected = error(story, by, TARGET, original, quoted).routed(Side.SERVERS, TARGET);
         story.client(error(story, by, VIP, wrong, quoted)).sent(expected.with(TARGET.mac(), Side.SERVERS.mac()));

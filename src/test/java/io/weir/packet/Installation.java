@@ -32,10 +32,10 @@ import java.util.stream.Stream;
 /** Writes a {@link Setup} into the maps. */
 final class Installation implements AutoCloseable {
 
-    /** A target table with at least this many slots also stores a list of its group's members. */
+    /** The minimum number of slots that a group's Maglev table needs in order to have a list of the group's targets. */
     private static final int LISTED = 64;
 
-    /** The number of map entries reserved for each target table, including a member list that can hold all targets. */
+    /** The map entries reserved per Maglev table. This leaves enough room for a list of all targets with each table. */
     private static final int ROOM = 1024;
 
     private final BpfObjects objects;
@@ -110,7 +110,8 @@ final class Installation implements AutoCloseable {
         NodeAbi.Settings.SEED.set(settings, Integer.toUnsignedLong(setup.seed()));
         Set<Optional<IpAddress>> addresses =
                 setup.listeners().stream().map(Setup.Listener::address).collect(Collectors.toSet());
-        // Keep the previous VIPs in the filter, because a removed listener may have left half-open flows.
+        // The data path skips packets whose address is not in this filter. Keep the previous VIPs in it, because a
+        // removed listener may still have half-open flows.
         VipFilter filter =
                 VipFilter.of(Stream.concat(addresses.stream(), before.stream()).toList());
         for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
@@ -204,8 +205,8 @@ final class Installation implements AutoCloseable {
             for (Family family : Family.values()) {
                 Setup.Slice of = new Setup.Slice(group, family);
                 List<Integer> slots = setup.slots().getOrDefault(of, List.of());
-                // Repeat the slots until the table is large enough to have a member list. This does not change
-                // which target is chosen.
+                // Only a table with at least LISTED slots has a list of its targets, so repeat each slot to reach that
+                // size. This does not change which target is chosen.
                 int times = slots.isEmpty() ? 0 : Math.ceilDiv(LISTED, slots.size());
                 ServiceAbi.Group.OFFSET.set(slice, offset);
                 ServiceAbi.Group.SIZE.set(slice, slots.size() * times);
@@ -314,7 +315,8 @@ final class Installation implements AutoCloseable {
         for (Setup.Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int own = protocol == Protocol.TCP ? 1 : 2;
-                // With a port range, a target may reply from the listener's port. Mark that port as a reply port too.
+                // With a port range, a target may use the same port that the client connected to. So also set the
+                // PORT_TARGET_* bit, which is two bits above the PORT_LISTENER_* bit.
                 int all = listener.ports().isOnePort() ? own : own | own << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, all, (a, b) -> a | b);

@@ -178,8 +178,9 @@ final class LeavingRows {
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
                             story.target(data).passed(Reason.NOT_SERVICE);
-                            // There is no other target, so the same target is tried again. The client's direct
-                            // connection to it may have ended by now.
+                            // The target's packet showed that this client port already has a direct connection to the
+                            // target, bypassing the VIP. With no other target available, the repeated SYN still goes
+                            // there, because the direct connection may have ended.
                             story.client(syn).sent(story.forwarded(syn));
                             story.weights(TARGET, OTHER_TARGET);
                             story.client(syn)

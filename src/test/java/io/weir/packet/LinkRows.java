@@ -69,7 +69,7 @@ final class LinkRows {
         return packet.toward(target).with(Mac.NONE, Mac.NONE).withHops(packet.hops() - 1);
     }
 
-    /** Expects that the packet is counted for its target, though it is not sent. */
+    /** Expects the target's packet and byte counters to include the packet, even though the packet is dropped. */
     private static Step counted(Step step, Packet packet) {
         return step.counting(LINK_TARGET, Count.PACKETS_FORWARD)
                 .counting(LINK_TARGET, Count.BYTES_FORWARD, packet.network().length);

@@ -24,7 +24,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The forwarding modes of all listeners. They overwrite the values written by {@link Installation}.
+ * The forwarding modes that a test applies to all listeners. They overwrite the values that {@link Installation} wrote
+ * to the BPF maps.
  *
  * @param flags the bits of {@code enum service_flag}
  * @param sources the hosts whose addresses are used as NAT source addresses
@@ -82,7 +83,7 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
                     .forEach((field, value) -> settings.writeInt(0, field.offset(), value));
             for (int word = 0;
                     word < NodeAbi.Settings.NO_VIPS.count();
-                    word++) { // clear the VIP filter, because it does not cover the NAT source addresses
+                    word++) { // clear the filter of non-VIP addresses, or it could reject the NAT source addresses
                 settings.writeInt(0, NodeAbi.Settings.NO_VIPS.offset() + 4L * word, 0);
             }
             List.of(MapShape.SERVICES, MapShape.RANGES).forEach(name -> listeners(objects.map(name), numbers, arena));

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Test cases for TCP options on SNI connections, where the data path does a separate handshake with each end. Neither
- * end may be offered an option that the other end declines.
+ * Test cases for TCP options on connections that are routed by SNI. The data path does one handshake with the client
+ * and another with the target. It must not offer the client an option that the target declines, or vice versa.
  */
 final class OfferRows {
 

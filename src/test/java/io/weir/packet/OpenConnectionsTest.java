@@ -103,7 +103,10 @@ class OpenConnectionsTest extends SurroundedTest {
         });
     }
 
-    /** A target has counter slots for two proxies, so the third proxy is counted in the hash map. */
+    /**
+     * A target's counters have room for the traffic of only two proxies. The test uses three proxies, so that it also
+     * covers the hash map that counts the traffic of any further proxy.
+     */
     @ParameterizedTest
     @EnumSource(names = {"XDP", "INGRESS"})
     void proxies_that_share_a_target_count_connections_and_traffic_separately(Hook hook) {

@@ -40,7 +40,7 @@ class PacketRowsTest {
     }
 
     @TestFactory
-    Stream<DynamicNode> rows() {
+    Stream<DynamicNode> each_table_driven_packet_case_passes() {
         return Rows.all().stream().map(PacketRowsTest::container);
     }
 

@@ -50,7 +50,7 @@ public final class PeerFlows {
         return flow.proxy().equals(Setup.OTHER_PROXY_NAME) ? Setup.OTHER_PROXY : Setup.PROXY;
     }
 
-    /** The same flow, whose last packet was this long ago. */
+    /** Returns a copy of the flow whose last packet arrived the given time ago. */
     public static FlowRecord idle(FlowRecord flow, Duration idle) {
         return new FlowRecord(
                 flow.protocol(),
@@ -63,7 +63,7 @@ public final class PeerFlows {
                 flow.splice());
     }
 
-    /** The same flow, confirmed this long ago. */
+    /** Returns a copy of the flow that was established the given time ago. */
     public static FlowRecord aged(FlowRecord flow, Duration age) {
         return new FlowRecord(
                 flow.protocol(),

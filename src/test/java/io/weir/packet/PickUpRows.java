@@ -24,7 +24,7 @@ final class PickUpRows {
     private static final int FIN_TARGET = 2;
     private static final int OVER = 16;
 
-    /** The acknowledgment number for the client's FIN and the three data bytes sent with it. */
+    /** The acknowledgment number that covers the client's SYN (1), three data bytes (3) and FIN (1). */
     private static final int BEHIND_FIN = Story.CLIENT_ISN + 5;
 
     private PickUpRows() {}
@@ -68,7 +68,7 @@ final class PickUpRows {
                                             .state())
                                     .isEqualTo(State.PICKED_UP_FIN);
                             Packet fin = story.tcp(
-                                    TARGET, CLIENT, FIN | ACK); // the target has not received the client's FIN
+                                    TARGET, CLIENT, FIN | ACK); // this FIN does not acknowledge the client's FIN
                             story.leaves(story.target(fin).confirming(TARGET), story.returned(fin));
                             FlowRows.assertStates(story, State.CLOSING, FIN_CLIENT | FIN_TARGET);
                             story.answers(taking(story, ACK));

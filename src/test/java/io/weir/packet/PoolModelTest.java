@@ -30,7 +30,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Tests random pools and clients against a model that predicts the allowed targets of each new connection. */
+/** Tests target selection with random targets and clients. A model predicts which targets each connection may get. */
 @KernelTest
 class PoolModelTest {
 

@@ -21,10 +21,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The load balancing options of all listeners. They overwrite what {@link Installation} has written.
+ * The load balancing options of all listeners. They replace the values that {@link Installation} wrote to the BPF maps.
  *
  * @param flags the bits of {@code enum service_flag}
- * @param access whether each prefix is allowed
+ * @param access the access list: true allows a client prefix, and false denies it
  * @param limits the {@code :max-connections} of each target
  */
 record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Integer> limits, ProxyOptions options) {
@@ -134,8 +134,8 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
     }
 
     /**
-     * Clears all load balancing state except the persistence entries. Only such an entry can then keep a client on its
-     * server.
+     * Clears all load balancing state except the session persistence entries. If a client still reaches the same server
+     * afterwards, the test knows that persistence is the cause.
      */
     static void forgetAllButClients(BpfObjects objects) {
         Stream.of(MapShape.TURNS, MapShape.LOADS, MapShape.FIRST_CHOICES, MapShape.SAVED_SYNS)

@@ -24,8 +24,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Test cases for the first packet that this node sees of a flow that was replicated from a peer. New flows are
- * configured to go to OTHER_TARGET, so a test notices if the replicated flow is ignored.
+ * Test cases in which this node receives its first packet of a flow that a peer has replicated to it. New flows are
+ * configured to go to OTHER_TARGET. If the node ignored the replica, the packet would go there and the test would fail.
  */
 final class PromotionRows {
 
@@ -216,7 +216,7 @@ final class PromotionRows {
                             story.handshake();
                             story.later(5);
                             story.answers(story.tcp(TARGET, CLIENT, RST));
-                            story.carriedByPeer(CLIENT, VIP, OTHER_TARGET, TCP); // a closing flow stays local
+                            story.carriedByPeer(CLIENT, VIP, OTHER_TARGET, TCP); // must not replace the closing flow
                             story.asks(story.tcp(CLIENT, VIP, ACK));
                         })
                         .everywhere());

@@ -30,8 +30,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Test cases for a listener on the ports 10000 to 10100 of OTHER_VIP. OPEN_TARGET has no port of its own, so the
- * destination port is left unchanged.
+ * Test cases for a listener on ports 10000 to 10100 of OTHER_VIP. The listener's target, OPEN_TARGET, is configured
+ * without a port, so each packet keeps its destination port.
  */
 final class RangeRows {
 

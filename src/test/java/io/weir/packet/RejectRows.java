@@ -74,8 +74,8 @@ final class RejectRows {
                         .counting(Reason.REJECTED),
                 Row.of("the answer to a tagged packet has its tags", story -> {
                             nobody(story);
-                            // The kernel stores the outermost VLAN tag in the packet's metadata, which this test cannot
-                            // see.
+                            // The kernel moves the outermost VLAN tag from the frame to its metadata, which this test
+                            // cannot see. The expected frames therefore lack that tag.
                             Packet syn = story.syn(CLIENT, VIP);
                             story.client(syn.tagged(7)).rejected(reset(syn, RST | ACK, 0, CLIENT_ISN + 1 + 3));
                             story.client(syn.tagged(7, 8))

@@ -17,19 +17,19 @@ import java.util.Set;
 /**
  * The configuration that the node would write into the data path's maps.
  *
- * @param slots the target table of each group and family, with targets numbered by {@link #index}; absent without
- *     targets
+ * @param slots the lookup table of each target group and address family. Its entries are target numbers from
+ *     {@link #index}. A group without targets has no table
  * @param seed the seed of the hash that chooses a target
  * @param events whether flows are reported to user space
  * @param totals whether packets and bytes are counted per flow
  * @param buckets the number of flow table buckets in use
- * @param highWatermark the number of confirmed flows at which UDP flows are no longer confirmed and client RSTs are
- *     trusted
- * @param full the maximum number of confirmed flows
+ * @param highWatermark the flow count at which the table counts as nearly full. From then on, new UDP flows stay half
+ *     open. With this many TCP flows, a client's RST expires its flow early
+ * @param full the maximum number of confirmed flows, which are flows that are no longer half open
  * @param limits the rate limits for new connections
- * @param withheld the targets that accept no new connections, and whether each keeps its existing UDP flows; all other
- *     targets accept connections, even without a slot
- * @param guards the protections against clients that bypass listeners
+ * @param withheld the targets that accept no new connections. The value is true if the target keeps its existing UDP
+ *     flows. All other targets accept connections, even if they are not in {@code slots}
+ * @param guards the settings that stop clients from reaching targets directly, without a listener
  * @param names the SNI routes
  */
 public record Setup(
@@ -48,7 +48,8 @@ public record Setup(
         List<SniRoute> names) {
 
     /**
-     * Jiffies per second. The value is so high that a test's real run time is negligible; tests age flows explicitly.
+     * Jiffies per second. The kernel's real jiffies advance far more slowly, so almost no time passes for the data path
+     * while a test runs. Tests age flows explicitly instead.
      */
     public static final int HZ = 1_000_000;
 

@@ -69,7 +69,10 @@ class ShadowRaceTest {
         Thread.ofPlatform().start(work);
     }
 
-    /** Sends the client's or the target's segments on all flows, until {@code told} is set. */
+    /**
+     * Keeps sending TCP segments on all flows, as the client or as the target. Stops when {@code told} is set, which
+     * means that all replicated flows have been added.
+     */
     private static void send(DataPath path, Family family, boolean byClient, AtomicBoolean told) {
         List<byte[]> frames = new ArrayList<>();
         for (int port = 1; port <= PORTS; port++) {
@@ -92,8 +95,8 @@ class ShadowRaceTest {
     }
 
     /**
-     * Adds replicated connections. Each is newer than the local connection from the same client port, and replaces that
-     * connection if their targets differ.
+     * Adds connections as if a peer had replicated them. Each replica is newer than the local connection from the same
+     * client port. If the two have different targets, the replica replaces the local connection.
      */
     private static void tell(ShadowTable shadows, Family family, Random random) {
         for (int round = 0; round < ROUNDS; round++) {

@@ -73,7 +73,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_replicated_flow_takes_the_owner_and_target_of_its_latest_report(Family family) {
+    void a_replica_gets_its_owner_and_target_from_the_most_recent_peer_update(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             shadows.put(PEER, List.of(flow(story, CLIENT, VIP, TARGET)));
             shadows.put(OTHER_PEER, List.of(flow(story, CLIENT, VIP, TARGET)));
@@ -110,14 +110,14 @@ class ShadowsTest extends SurroundedTest {
                     .isEqualTo(PeerFlows.AGE.plusSeconds(3).toSeconds());
             Packet data = story.tcp(CLIENT, VIP, ACK);
             story.client(data).promoting(TARGET).sent(story.forwarded(data));
-            shadows.handOver(OTHER_PEER, PEER, List.of(flow)); // no effect, because the flow is local now
+            shadows.handOver(OTHER_PEER, PEER, List.of(flow)); // no effect: this node has taken over the flow
             assertThat(shadows.size()).isZero();
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_with_a_different_sequence_offset_is_treated_as_a_different_connection(Family family) {
+    void flows_that_differ_in_their_tcp_sequence_offset_are_different_connections(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord plain = flow(story, CLIENT, VIP, TARGET);
             FlowRecord first = FlowCopies.withSplice(plain, Optional.of(new Flow.Splice(0, 8)));
@@ -140,7 +140,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_stays_local_if_its_last_packet_is_newer_than_the_peers_report(Family family) {
+    void a_peer_cannot_take_over_a_flow_that_was_active_more_recently_on_this_node(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.handshake();
             FlowRecord flow = flow(story, CLIENT, VIP, TARGET);
@@ -157,7 +157,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void the_later_of_two_connections_from_one_client_port_to_different_targets_wins(Family family) {
+    void a_peers_flow_replaces_a_local_flow_from_the_same_client_port_only_if_it_is_newer(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.handshake();
             story.later(5);
@@ -173,7 +173,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void the_later_of_two_replicated_connections_from_one_client_port_wins(Family family) {
+    void a_replica_is_not_replaced_by_another_peers_older_flow_from_the_same_client_port(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord earlier = flow(story, CLIENT, VIP, OTHER_TARGET);
             FlowRecord later = PeerFlows.aged(flow(story, CLIENT, VIP, TARGET), Duration.ofSeconds(2));
@@ -192,7 +192,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_locally_idle_flow_is_handed_to_a_peer_without_an_end_event(Family family) {
+    void an_idle_local_flow_that_a_peer_takes_over_is_not_reported_as_closed(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.handshake();
             story.node(Setup::withEvents);
@@ -230,7 +230,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void flows_inherited_from_a_dead_peer_get_their_full_timeout(Family family) {
+    void the_idle_timer_restarts_for_flows_taken_over_from_a_dead_peer(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             story.node(Setup::withEvents);
             shadows.put(
@@ -299,7 +299,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_full_replica_table_refuses_flows_until_some_become_local(Family family) {
+    void a_full_replica_table_accepts_new_flows_after_this_node_takes_over_some_replicas(Family family) {
         runWithShadows(family, 200, (story, shadows) -> {
             List<FlowRecord> many = many(story, 200);
             FlowRecord last = flow(story, OTHER_CLIENT, VIP, TARGET);
@@ -321,7 +321,7 @@ class ShadowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void flows_of_unknown_targets_and_proxies_are_stored_and_reported(Family family) {
+    void a_replica_with_an_unknown_target_or_proxy_is_stored_and_flagged_as_unknown(Family family) {
         runWithShadows(family, Row.ROOMY, (story, shadows) -> {
             FlowRecord stray = PeerFlows.flow(family, CLIENT, 1, VIP, Role.ROUTER.address(family), 8000, TCP);
             FlowRecord known = flow(story, OTHER_CLIENT, VIP, TARGET);

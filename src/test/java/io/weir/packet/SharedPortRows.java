@@ -141,7 +141,7 @@ final class SharedPortRows {
                                             .sent(story.forwarded(ack));
                                     Packet reset = story.tcp(OTHER_CLIENT, VIP, RST);
                                     story.client(reset)
-                                            // The RST frees a slot that precedes CLIENT's slot in the bucket.
+                                            // The RST frees OTHER_CLIENT's hash slot, which precedes CLIENT's.
                                             .sent(story.forwarded(reset));
                                     story.client(story.tcp(CLIENT, OTHER_VIP, ACK))
                                             .dropped(Reason.REPLY_TAKEN);

@@ -104,7 +104,8 @@ class SourcePortModelTest {
 
         void step(int number) {
             where = "replay with --seed " + seed + ", step " + number;
-            // Use new client ports over time, because expiry does not run and old records would fill the bucket.
+            // Move on to new client ports every 100 steps. Flows never expire in this test, so with fixed ports the old
+            // flow records would fill their bucket of the flow table.
             Client client =
                     new Client(CLIENTS.get(random.nextInt(CLIENTS.size())), 1 + number / 100 + random.nextInt(3));
             Connection holding = holders.get(Modes.FIRST_PORT + random.nextInt(2 * PORTS));
@@ -238,8 +239,8 @@ class SourcePortModelTest {
         }
 
         /**
-         * Replicates a peer's connection. It gets the source port unless an established connection already uses the
-         * port.
+         * Stores a replica of a peer node's connection that uses this source port. The replica must get the port,
+         * unless an established connection already uses the port.
          */
         void report(Client client, int port) {
             boolean isTaken = holders.containsKey(port) && holders.get(port).stage == Stage.ESTABLISHED;
@@ -254,8 +255,8 @@ class SourcePortModelTest {
         }
 
         /**
-         * Advances the time slightly. The total time must stay too short for a handshake to time out. It must also stay
-         * too short for a later packet to reopen a connection that was reset.
+         * Advances the clock by 0.3 s. The pauses must add up to so little time that no handshake times out. A reset
+         * connection must also stay closed, but a packet that arrives a second after the RST would reopen it.
          */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {

@@ -188,7 +188,8 @@ final class SourcePortRows {
                                             .completes();
                                     closedByTarget(low, 0x1000_0000);
                                     closedByTarget(high, 0x9000_0000);
-                                    // The ports of closed connections are not reused yet: a final ACK may be in flight.
+                                    // Both source ports belong to connections that have just closed. They cannot be
+                                    // reused yet, because a final ACK may still be in flight.
                                     story.client(any.of(FAR_CLIENT).syn()).dropped(Reason.NO_SOURCE_PORT);
                                     story.later(1);
                                     for (Translated resting : List.of(high, low)) {

@@ -23,7 +23,7 @@ final class SpareObjects {
 
     private SpareObjects() {}
 
-    /** Returns the shipped programs with all their maps cleared. */
+    /** Returns the production BPF programs, loaded and with empty maps. */
     static synchronized BpfObjects take(int connections) {
         BpfObjects taken = spare;
         if (taken == null || spareConnections != connections) {
@@ -34,7 +34,8 @@ final class SpareObjects {
     }
 
     static synchronized void keep(BpfObjects objects, int connections) {
-        // Writing the timer's element cancels the timer, which would otherwise keep writing to the other maps.
+        // Clear the expiry map first. Overwriting its element cancels the BPF timer stored there, which would otherwise
+        // keep writing to the other maps.
         empty(objects.map(MapShape.EXPIRY));
         objects.maps().values().forEach(SpareObjects::empty);
         if (spare != null) {
@@ -65,8 +66,8 @@ final class SpareObjects {
                         arena.allocate((long) entries * map.valueSize(), 8),
                         entries);
             }
-            // A map of programs or of maps still lists its only key after a delete. Delete that key once instead of
-            // looping until the map is empty.
+            // This is a program array or a map of maps. Such a map still lists its key after a delete, so a loop that
+            // deletes until the map is empty would never end. Delete the only key once.
         } else if (entries == 1) {
             try (Arena arena = Arena.ofConfined()) {
                 map.delete(Installation.number(0, arena));

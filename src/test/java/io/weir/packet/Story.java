@@ -76,7 +76,7 @@ public final class Story {
         path.install(setup);
     }
 
-    /** Sets the targets of the group. */
+    /** Replaces the targets of the default target group, {@link Setup#GROUP}. */
     public void weights(Role... targets) {
         node(now -> now.sending(Setup.GROUP, targets));
     }
@@ -89,8 +89,8 @@ public final class Story {
     }
 
     /**
-     * Adds the SNI routes of {@link Tenants}. From then on, each step also checks the ClientHello counters and the
-     * packets that the data path injects.
+     * Adds the SNI routes that the test fixture {@link Tenants} defines. For every later packet, the test also checks
+     * the ClientHello counters and any extra packets that the data path generates.
      */
     void routeByName() {
         binds = true;
@@ -99,7 +99,7 @@ public final class Story {
         node(Tenants::added);
     }
 
-    /** Advances the time and runs the ClientHello timer, which must inject exactly these segments. */
+    /** Advances the time and runs the ClientHello timer. Checks that the timer generates exactly {@code nudges}. */
     void ticksAfter(double seconds, Packet... nudges) {
         later(seconds);
         path.hellos().tick();
@@ -154,7 +154,7 @@ public final class Story {
         return at(hook, side, packet.frame());
     }
 
-    /** Sends a packet at the BPF hook under test, from either side. */
+    /** Sends a packet into the BPF hook under test. The packet arrives from the given side. */
     public Step here(Side side, Packet packet) {
         return at(hook, side, packet.frame());
     }
@@ -167,7 +167,7 @@ public final class Story {
     public Step at(Hook where, Side side, byte[] frame, int segment) {
         finish();
         DataPath.Outcome outcome = path.run(where, side, frame, segment);
-        if (binds) { // SYN cookies depend on the time, so the checksum can happen to be zero
+        if (binds) { // SYN cookies vary with time, so a TCP checksum can be zero, which has two encodings
             byte[] usual = Transport.Tcp.withUsualZero(outcome.frame());
             outcome = new DataPath.Outcome(outcome.verdict(), usual, outcome.changed());
         }
@@ -189,8 +189,8 @@ public final class Story {
     }
 
     /**
-     * Returns the expected form of a target's packet on its way to the client, with the VIP as its source. At egress,
-     * the kernel's stack has already routed the packet.
+     * Returns the expected form of a target's packet on its way to the client, with the VIP as its source. The TC
+     * egress hook only translates the packet, because the kernel has already routed it. The other hooks also route it.
      */
     public Packet returned(Packet packet, Role vip, Role client) {
         Packet translated = packet.outOf(vip);
@@ -226,7 +226,10 @@ public final class Story {
         client(another).confirming(Role.TARGET).sent(forwarded(another));
     }
 
-    /** Expects that a target's packet is sent: by the kernel's stack at egress, and directly at the other hooks. */
+    /**
+     * Expects that a target's packet is forwarded. At TC egress, the program only translates the packet and the kernel
+     * sends it. At the other hooks, the program sends the packet itself.
+     */
     public void leaves(Step step, Packet expected) {
         if (hook == Hook.EGRESS) {
             step.translated(expected);

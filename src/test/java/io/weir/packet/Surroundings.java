@@ -48,7 +48,10 @@ public final class Surroundings implements AutoCloseable {
         return indices.get(side);
     }
 
-    /** The capture on the clients' interface, started by the first call. Call it from inside the namespace. */
+    /**
+     * Returns the packet capture on the clients' interface, and starts it on the first call. Must be called inside the
+     * load balancer's network namespace.
+     */
     Tap tap() {
         if (tap == null) {
             tap = new Tap(index(Side.CLIENTS));

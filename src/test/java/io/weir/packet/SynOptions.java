@@ -27,7 +27,8 @@ record SynOptions(int mss, boolean sack, int scale) {
         if (scales()) {
             bytes.put(new byte[] {3, 3, (byte) scale});
         }
-        bytes.put(new byte[] {8, 10, 2, 4, 1, 1, 3, 3, 4, 2}); // timestamps whose values look like options
+        // A timestamps option. Its value bytes look like other options, to catch a parser that does not skip them.
+        bytes.put(new byte[] {8, 10, 2, 4, 1, 1, 3, 3, 4, 2});
         if (mss != ABSENT) {
             bytes.putInt(0x02040000 | mss);
         }

@@ -66,7 +66,11 @@ public record Tables(
             int idle,
             int age) {}
 
-    /** A flow in its handshake. Once the target has answered, the client must acknowledge {@code acknowledgment}. */
+    /**
+     * A flow whose handshake is incomplete.
+     *
+     * @param acknowledgment the ACK number that the client must send in response to the target's SYN-ACK
+     */
     public record HalfOpen(State state, int target, int proxy, int acknowledgment, int idle) {}
 
     public record Totals(long packets, long bytes) {}

@@ -51,8 +51,9 @@ final class Tenants {
     }
 
     /**
-     * Creates a test case that uses the SNI routes of this class. The case expects the reason codes SYN_ANSWERED (a SYN
-     * cookie was sent), HELLO_TAKEN (a client packet was buffered) and {@code others}.
+     * Creates a test case that uses the SNI routes of this class. The case expects the data path to count the reason
+     * codes SYN_ANSWERED (a SYN cookie was sent) and HELLO_TAKEN (a client packet was buffered), and every code in
+     * {@code others}.
      */
     static Row row(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
         return Row.of(sentence, story -> {
@@ -65,8 +66,8 @@ final class Tenants {
     }
 
     /**
-     * Like {@link #row}, but adds a second test case in which the target's packets pass TC egress. Both cases expect
-     * the reason codes in {@code others}.
+     * Returns two test cases: the case that {@link #row} creates, and a copy in which the data path handles the
+     * target's packets at TC egress. Both cases expect the reason codes in {@code others}.
      */
     static List<Row> everywhere(String sentence, BiConsumer<Story, Caller> told, Reason... others) {
         return List.of(

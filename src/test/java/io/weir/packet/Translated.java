@@ -67,7 +67,7 @@ record Translated(Story story, Role client, int clientPort, Role vip, Role targe
         return reply(story.tcp(target, client, flags));
     }
 
-    /** A request with the addresses that the target sees, before routing changes it. */
+    /** Returns the client's request after NAT, but without the changes that routing makes. */
     Packet translated(Packet request) {
         return request.toward(target).outOf(source.address(story.family()), port);
     }

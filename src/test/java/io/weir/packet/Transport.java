@@ -75,8 +75,8 @@ public sealed interface Transport {
         }
 
         /**
-         * Normalizes a zero checksum to its usual form. XDP writes the other form, which is equally valid (RFC 1624
-         * section 5).
+         * Replaces a TCP checksum of 0xffff, which XDP writes, with the usual 0x0000. Both values mean zero in one's
+         * complement, and are equally valid (RFC 1624 section 5).
          */
         static byte[] withUsualZero(byte[] frame) {
             boolean v4 = frame[14] >> 4 == 4;

@@ -185,8 +185,8 @@ final class UdpRows {
         byte[] bytes = translated
                 .with(((Transport.Udp) translated.transport()).withData(new byte[2]))
                 .transportBytes();
-        // Bytes 6 and 7 hold the checksum of the packet with zeros as data. With this checksum as the data, the sum
-        // becomes all ones, so the new checksum is zero.
+        // Bytes 6 and 7 are the UDP checksum of the translated packet with a payload of two zero bytes. Using that
+        // checksum as the payload makes the ones' complement sum 0xffff, so the new checksum is zero.
         byte[] data = {bytes[6], bytes[7]};
         Packet chosen = packet.with(udp.withData(data));
         assertThat(translated

@@ -69,7 +69,7 @@ class WaitingTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void fragments_are_not_queued_again_after_the_wait_for_their_first_fragment_has_timed_out(Family family) {
+    void a_fragment_is_not_queued_if_another_fragment_of_its_datagram_has_timed_out(Family family) {
         runWithQueue(family, story -> {
             List<Packet> pieces = story.udp(CLIENT, VIP, 1400).pieces(PIECE);
             TestRun.Result waiting = story.path().hand(Hook.INGRESS, Side.CLIENTS, frame(pieces, 1), 0);
@@ -96,7 +96,7 @@ class WaitingTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void the_number_of_waiting_fragments_is_limited_and_lost_ones_free_their_slots(Family family) {
+    void a_full_fragment_queue_accepts_no_fragment_until_the_queued_ones_are_presumed_lost(Family family) {
         runWithQueue(family, story -> {
             Packet datagram = story.udp(CLIENT, VIP, 1400);
             for (int i = 0; i < MOST; i++) {
@@ -159,7 +159,7 @@ class WaitingTest extends SurroundedTest {
         return pieces.get(index).frame();
     }
 
-    /** Simulates one loop of a waiting fragment through the fragment queue, which is a pair of interfaces. */
+    /** A fragment waits by circling between a pair of interfaces. This method simulates one round trip. */
     private static TestRun.Result round(Story story, TestRun.Result before) {
         TestRun.Result after = poll(story, before);
         assertThat(after.action()).isEqualTo(SENT);

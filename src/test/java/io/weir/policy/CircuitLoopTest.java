@@ -89,8 +89,9 @@ class CircuitLoopTest {
 
         assertThat(loop.closings).isZero();
         long trials = 600 / 30;
-        // A half-open circuit should admit 3 trial connections. The counters are read only once a second, so it can
-        // admit one more second of traffic, which is a quarter of the normal 20 connections.
+        // Each half-open phase should admit 3 trial connections. The breaker reads the counters only once a second, so
+        // it may admit traffic for one second too long. A half-open circuit gets a quarter of the 20 connections per
+        // second, so that adds 5 connections.
         assertThat(loop.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 

@@ -54,8 +54,9 @@ class CircuitTest {
     }
 
     /**
-     * Each step of a script starts with a time in seconds. It may continue with an operator's action, or with
-     * connection counts in the form {@code started/concluded/errors}. The last column lists the resulting states.
+     * Each step of a script starts with a time in seconds. An operator's action or connection counts may follow. For
+     * example, {@code 1:9/9/5} means that at second 1, 9 connections have started, 9 have a result, and 5 of those have
+     * failed. The last column lists the circuit's state after each step.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -133,7 +134,7 @@ class CircuitTest {
             it had hardly any         | 5       | 0  | 25
             nobody ever counted       | 0       | 0  | 25
             """)
-    void the_traffic_of_a_half_open_circuit_starts_small_and_doubles(
+    void a_half_open_circuit_admits_little_traffic_at_first_and_then_doubles_it(
             String situation, long usual, long seconds, long percent) {
         Circuit halfOpen = new HalfOpen(Trial.start(usual, 3, 5000), usual);
 
@@ -169,8 +170,9 @@ class CircuitTest {
     }
 
     /**
-     * Returns a circuit breaker in the named state at time 0. For SETTLED, WAITED and any unlisted name, the breaker
-     * has been half-open for a long time.
+     * Returns a circuit breaker at time 0, in a state named in the transition table. SETTLED, WAITED and the default
+     * case have been half-open for 100 seconds. In SETTLED, all 3 trial connections have succeeded. In WAITED, they
+     * have started but have no result yet.
      */
     private static Circuit state(String name) {
         long longAgo = -100_000;

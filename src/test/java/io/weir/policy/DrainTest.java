@@ -49,8 +49,8 @@ class DrainTest {
     }
 
     /**
-     * Each step of a script is a time, followed by {@code START/timeout}, a connection count or {@code UNDRAIN}. The
-     * last column lists the resulting states.
+     * A script is a list of {@code time:event} steps, with times in milliseconds. An event is {@code START}, {@code
+     * UNDRAIN} or the number of open connections. The last column lists the state after each step.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """

@@ -24,8 +24,8 @@ public final class FlowHash {
     }
 
     /**
-     * @param seed the seed of the unkeyed hash, 32 bits unsigned
-     * @param key the cluster's secret
+     * @param seed the 32-bit unsigned seed, which is used if there is no key
+     * @param key the cluster's secret hash key, if one is configured
      */
     public static FlowHash by(int seed, Optional<HashKey> key) {
         return new FlowHash(seed, key);

@@ -18,8 +18,8 @@ class HealthTrackTest {
     private static final HealthCheck CHECK = check(HealthCheck.Type.TCP, 2, 3);
 
     /**
-     * Applies a passed and a failed check to each health status, both below and at the threshold for a status change.
-     * The thresholds are 2 successes and 3 failures in a row.
+     * Each row has a health status, the successes and failures in a row so far, and one more check result. The expected
+     * status and counts follow. A status changes after 2 successes or 3 failures in a row.
      */
     @ParameterizedTest(name = "{0} after {1} successes or {2} failures in a row, and one {3}")
     @CsvSource(delimiter = '|', textBlock = """

@@ -82,7 +82,7 @@ class LeastConnectionsLoopTest {
     }
 
     @Test
-    void a_target_holds_twice_as_many_connections_if_they_last_eight_times_longer() {
+    void a_target_whose_connections_last_eight_times_longer_gets_only_twice_the_open_connections() {
         Loop loop = new Loop(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
             loop.update(new Fluid(8, 1));

@@ -70,7 +70,8 @@ class MaglevTest {
     }
 
     /**
-     * With 2 to 1,000 equal targets, less than 2 % of all slots move between the remaining targets. Ideally none would.
+     * When one of 2 to 1,000 equal targets is removed, the other targets should keep their slots in the Maglev table.
+     * Less than 2 % of all slots may move from one remaining target to another.
      */
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 5, 10, 20, 100, 1000})
@@ -88,7 +89,7 @@ class MaglevTest {
         assertThat(moved(before, after, count / 2)).isLessThan(0.02);
     }
 
-    /** At most 10 % of all slots move in addition to those that the new weights require. */
+    /** A weight change requires some slots to move to another target. At most another 10 % of the table may move. */
     @ParameterizedTest
     @ValueSource(strings = {"50 30 20 > 50 25 25", "50 50 > 60 40", "25 25 25 25 > 25 25 49 1", "1 99 > 50 50"})
     void a_weight_change_moves_close_to_the_minimum_number_of_slots(String change) {
@@ -120,7 +121,7 @@ class MaglevTest {
                 .isTrue();
     }
 
-    /** The share of all slots that moved between two remaining targets. */
+    /** Returns the fraction of all slots that changed their target, not counting the slots of the removed target. */
     private static double moved(int[] before, int[] after, int removed) {
         long count = IntStream.range(0, before.length)
                 .filter(i -> before[i] != removed && before[i] != after[i])

@@ -116,7 +116,8 @@ class SharedFactTest {
 
     /**
      * The columns are a description, two circuit breaker states, and the result of merging them. A state is written as
-     * {@code epoch status time}. HELD means opened by the operator.
+     * {@code epoch status time}. The epoch is a counter that increases each time the circuit closes. The status HELD
+     * means that the operator opened the circuit.
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -127,7 +128,8 @@ class SharedFactTest {
             a manual open beats an automatic one     | 1 HELD 1  | 1 OPEN 2   | 1 HELD 1
             the later of two equal states wins      | 1 OPEN 1   | 1 OPEN 2   | 1 OPEN 2
             """)
-    void an_open_circuit_wins_unless_a_later_epoch_closes_it(String rule, String one, String other, String merged) {
+    void merging_circuit_breaker_states_prefers_the_newer_state_and_open_over_a_concurrent_close(
+            String rule, String one, String other, String merged) {
         assertThat(SharedFact.merge(circuit(one), circuit(other))).isEqualTo(circuit(merged));
     }
 

@@ -125,7 +125,7 @@ class WeightsTest {
     }
 
     @Test
-    void lookup_table_shares_equal_the_configured_weights_if_no_weight_is_reduced() {
+    void shares_of_the_maglev_table_equal_the_configured_weights_of_healthy_targets() {
         assertThat(Weights.effective(candidates("50 30-u 20"), WhenNoTarget.DROP))
                 .extracting(Effective::parts)
                 .containsExactly(50, 0, 20);
@@ -140,7 +140,7 @@ class WeightsTest {
     }
 
     @Test
-    void slow_start_is_not_a_valid_reason_to_exclude_a_target() {
+    void an_exclusion_cannot_have_slow_start_as_its_cause() {
         assertThatThrownBy(() -> new Exclusion(Cause.RECOVERING, ""))
                 .hasMessage("'recovering' only lowers a weight and cannot be an exclusion");
     }

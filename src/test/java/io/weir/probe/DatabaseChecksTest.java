@@ -53,7 +53,7 @@ class DatabaseChecksTest {
     }
 
     @Test
-    void a_tcp_check_with_a_PROXY_header_completes_the_MySQL_login() throws Exception {
+    void a_tcp_check_that_sends_a_PROXY_header_also_attempts_a_login_if_the_server_is_MySQL() throws Exception {
         Proxy proxy = ConfigFile.parse("""
                 {:proxies [{:name "db" :listen {:port 3306} :default-target "10.0.0.1:3306" :proxy-protocol :v2}]}
                 """, "weir.edn").proxies().getFirst();
@@ -85,7 +85,7 @@ class DatabaseChecksTest {
             ''          | ''                         | 1053 | ''   | false
             :user "app" | ''                         | 1524 | ''   | false
             """)
-    void MySQL_passes_if_only_the_account_is_refused(
+    void a_MySQL_check_without_a_user_passes_on_a_refused_login_but_fails_on_a_server_error(
             String keys, String methods, int error, String answerLengths, boolean passes) {
         List<String> lengths = new CopyOnWriteArrayList<>();
         try (FakeServer server = FakeServer.of((connection, _) -> {
@@ -148,7 +148,7 @@ class DatabaseChecksTest {
             ''                         | E | 53300 | false | PostgreSQL: state 53300
             ''                         | E | 57P03 | false | PostgreSQL: state 57P03
             """)
-    void PostgreSQL_passes_despite_a_warning_or_a_refused_database(
+    void a_PostgreSQL_check_passes_despite_a_warning_or_denied_access_to_the_database(
             String keys, String type, String state, boolean passes, String message) {
         try (FakeServer server = FakeServer.of((connection, _) -> {
             DataInputStream in = new DataInputStream(connection.getInputStream());

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Uses a simulated clock and simulated targets. */
+/** Tests the health prober with a simulated clock and simulated targets. */
 class HealthProberTest {
 
     private static final long MILLI = 1_000_000;
@@ -31,7 +31,7 @@ class HealthProberTest {
 
     private final World world = new World(new Random(7));
 
-    /** The environment of the prober: clock, targets and sink. Times are in milliseconds. */
+    /** Simulates the prober's clock and targets, and records what the prober reports. Times are in milliseconds. */
     private static final class World implements HealthProber.Sink {
 
         private record Due(long at, Runnable what) {}
@@ -162,7 +162,7 @@ class HealthProberTest {
     }
 
     @Test
-    void changed_settings_keep_the_status_and_apply_the_new_thresholds() {
+    void a_target_keeps_its_health_status_when_its_check_thresholds_change() {
         world.prober.setTargets(one(check(Type.TCP, 1000, 500, 2, 3)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(5000);
         world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
@@ -253,7 +253,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_recheck_request_discards_the_success_of_a_check_that_is_already_running() {
+    void a_recheck_ignores_a_successful_check_that_started_before_the_request() {
         world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 3)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(30_000);
         world.prober.checkNow(TARGET);

@@ -37,7 +37,10 @@ class KindsOfChecksTest {
         checks.close();
     }
 
-    /** The server sends its first part at once, and each further part after reading a line. It writes byte by byte. */
+    /**
+     * The second column is the server's output, split into parts by ";", with "^" for CRLF. The server sends the first
+     * part immediately, and each further part after it has read a line. It writes one byte at a time.
+     */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             :send "ping\\n" :expect "pong"                                | ;a pong b                | true
@@ -104,7 +107,7 @@ class KindsOfChecksTest {
     }
 
     @Test
-    void a_udp_check_fails_if_refused_or_if_an_expected_response_is_missing() throws Exception {
+    void a_udp_check_fails_if_the_port_is_closed_or_an_expected_response_is_missing() throws Exception {
         Endpoint place;
         try (DatagramSocket server = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
             place = Endpoint.of("127.0.0.1", server.getLocalPort());
@@ -122,7 +125,7 @@ class KindsOfChecksTest {
     }
 
     @Test
-    void a_command_runs_without_a_shell_receives_its_target_and_is_killed_on_timeout() {
+    void a_command_check_runs_without_a_shell_gets_the_target_address_and_is_killed_on_timeout() {
         Endpoint target = Endpoint.of("192.0.2.9", 81);
         String keys = ":type :command :command \"probe\"";
         program = List.of("/bin/sh", "-c", "echo $WEIR_ADDRESS $WEIR_PORT \"$0\"; exit 3", "$HOME;");
@@ -146,7 +149,7 @@ class KindsOfChecksTest {
     }
 
     @Test
-    void the_manual_has_a_table_row_for_every_type() throws IOException {
+    void the_manual_has_a_table_row_for_every_health_check_type() throws IOException {
         List<String> firstCells = Files.readAllLines(Path.of("docs/health-checks.md")).stream()
                 .filter(line -> line.startsWith("| `:"))
                 .map(line -> line.substring(0, line.indexOf('|', 1)))

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A check program starts three children: in its process group, in another group, and as a daemon in another session. */
+/**
+ * Tests the cleanup after a health check program. The program starts three children: one in the same process group, one
+ * in another process group, and a daemon in another session.
+ */
 class ProcessReaperTest {
 
     @TempDir
@@ -62,7 +65,7 @@ class ProcessReaperTest {
     }
 
     @Test
-    void only_the_daemonized_child_of_a_check_program_survives_its_normal_exit() throws Exception {
+    void when_a_check_program_exits_normally_all_its_children_except_a_daemon_are_killed() throws Exception {
         CompletableFuture<CheckResult> result = start(20_000);
         Files.createFile(directory.resolve("end"));
         assertThat(result.get()).isInstanceOf(CheckResult.Passed.class);

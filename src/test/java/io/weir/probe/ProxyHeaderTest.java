@@ -64,7 +64,8 @@ class ProxyHeaderTest {
         ":v2, :proxy-protocol false,",
         ":v2, :port 8080,                       V2"
     })
-    void a_check_can_override_whether_it_sends_a_header(String ofProxy, String keys, ProxyProtocol sent) {
+    void a_health_check_can_override_whether_it_sends_a_proxy_protocol_header(
+            String ofProxy, String keys, ProxyProtocol sent) {
         Probe probe = new Probe(Endpoint.of("10.0.0.1", 8080), Edns.check(keys));
 
         assertThat(probe.behind(proxy(ofProxy)).way().header()).isEqualTo(Optional.ofNullable(sent));

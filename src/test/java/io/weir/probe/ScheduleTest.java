@@ -94,7 +94,7 @@ class ScheduleTest {
     }
 
     @Test
-    void unchanged_tasks_keep_their_phase_when_the_set_changes() {
+    void a_task_keeps_its_run_times_when_other_tasks_change() {
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000), "b", Duration.ofMillis(1000)), 0);
         pass(0, 2000);
         long phase = pass(2000, 4000).stream()

@@ -15,8 +15,8 @@ public final class Chaos {
     private Chaos() {}
 
     /**
-     * Schedules deaths, restarts, partitions and clock jumps within a period. The affected node is chosen when each
-     * happens.
+     * Schedules node crashes, restarts, partitions and clock jumps at random times within {@code withinMs}. Each fault
+     * picks a random node when it happens.
      */
     public static void unleash(World world, int events, int withinMs) {
         for (int i = 0; i < events; i++) {

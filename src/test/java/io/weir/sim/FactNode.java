@@ -286,7 +286,10 @@ final class FactNode implements Process {
         return !elsewhere.containsKey(target);
     }
 
-    /** Closes a connection, or opens one to an allowed target. Opens none before the node knows the state of its peers. */
+    /**
+     * Randomly closes and opens simulated connections to each target. A connection is opened only if the target is in
+     * service, and only after this node has fetched the target state from its peers.
+     */
     private void serve() {
         for (ProxyTarget target : tracks.keySet()) {
             if (host.random().nextInt(4) == 0) {
@@ -323,7 +326,10 @@ final class FactNode implements Process {
                 .orElse(false);
     }
 
-    /** Returns the cluster's shared state of this kind for a target, or empty if this node does not share that kind. */
+    /**
+     * Returns one kind of cluster-wide state of a target, such as its health. Returns empty if this node is configured
+     * not to share that kind of state.
+     */
     private Optional<SharedFact> fact(ProxyTarget target, Kind kind) {
         return exchange.fact(new FactKey(target, kind)).filter(_ -> shares(kind));
     }

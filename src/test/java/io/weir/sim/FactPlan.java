@@ -148,8 +148,8 @@ final class FactPlan {
     }
 
     /**
-     * Counts the connections from dead nodes to a target. Connections no longer count once another node takes them
-     * over.
+     * Counts the connections to a target that belonged to nodes that have died, and that no other node has taken over
+     * yet.
      */
     long orphans(ProxyTarget target) {
         return orphans.values().stream()

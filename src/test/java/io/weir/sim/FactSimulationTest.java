@@ -30,7 +30,7 @@ class FactSimulationTest {
 
     @Test
     @Tag("slow")
-    void all_nodes_agree_with_ten_thousand_seeds() {
+    void all_nodes_agree_after_faults_in_ten_thousand_random_simulations() {
         storms(Integer.getInteger("sim.seeds", 10_000));
     }
 

@@ -25,8 +25,9 @@ class PersistenceSimulationTest {
     private static final int CLIENTS = 5;
 
     /**
-     * The minimum time between two events of one client. It must exceed the network delay: frames carry an entry's age
-     * and not a timestamp, so a delayed entry looks newer than it is.
+     * The minimum time between two events of one client. Nodes send an entry's age and not a timestamp, so an entry
+     * that is delayed in the network looks newer than it is. This time exceeds the network delay, so a delayed entry
+     * cannot appear newer than the entry of the next event.
      */
     private static final int APART_MS = 4_000;
 

@@ -37,7 +37,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void a_node_neither_applies_nor_delays_remote_drains_if_drain_sharing_is_disabled() {
+    void a_node_with_drain_sharing_disabled_takes_no_part_in_a_drain_started_by_a_peer() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             cluster.drain(ONE, TARGET);
@@ -106,7 +106,8 @@ class SharingSimulationTest {
             assertThat(cluster.nodes()).noneMatch(node -> node.knowsFailure(TARGET));
             assertThat(healthy(cluster)).containsExactly(false, true, true);
 
-            cluster.world().faults(new Faults(0, 0, 200, 100)); // gossip can arrive before direct frames
+            // Add random delays of up to 200 ms, so that gossip can overtake messages sent directly to a peer.
+            cluster.world().faults(new Faults(0, 0, 200, 100));
             cluster.plan().share(witness, true, true, true);
             cluster.world().run(3_000);
             assertThat(cluster.nodes()).allMatch(node -> node.knowsFailure(TARGET));

@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Calls the writer step by step, without its thread. */
+/** Tests the access log writer by calling it directly, without starting its background thread. */
 class AccessLogWriterTest {
 
     private static final int BUFFER = 4;

@@ -72,7 +72,7 @@ class FlowStreamTest {
     }
 
     @Test
-    void a_flow_event_includes_the_sequence_offset_of_a_spliced_connection() throws Exception {
+    void a_flow_event_includes_the_tcp_sequence_number_offset_of_its_connection() throws Exception {
         try (FlowStream stream = new FlowStream(source, NAMES, event -> {}).start()) {
             Subscription<FlowEvent> all = stream.subscribe(10);
             RawEvent plain = Events.raw(4711);

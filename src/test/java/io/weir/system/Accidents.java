@@ -27,17 +27,17 @@ import java.util.function.Function;
  * Injects faults ("accidents") into a node's files and configuration revisions. Afterwards the node must keep its
  * previous configuration, or refuse to start and report why.
  *
- * <p>Each accident first changes the access lists to block one test client and admit another. These two clients then
- * detect a node that runs an outdated configuration or has lost its access lists. Each accident ends with all files
- * repaired.
+ * <p>Each accident first changes the access lists to block one test client and admit another. If a node later runs an
+ * outdated configuration or loses its access lists, one of these two clients gets the wrong result, and the test fails.
+ * Each accident ends with all files repaired.
  */
 record Accidents(Site site, Traffic traffic, Feature accident) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * The problem codes that concern the configuration. Other problems may be left over from the previous event, so
-     * they are checked only at the end of the scenario.
+     * The codes of the configuration problems that a node must stop reporting after each injected fault. Other problems
+     * may stem from an earlier step of the test scenario, so they are checked only when the scenario ends.
      */
     private static final Set<String> ALARMS = Set.of(
             "reload_failed",
@@ -94,7 +94,10 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         });
     }
 
-    /** Changes the access lists while their clients are paused, so that each connection has only one correct result. */
+    /**
+     * Changes the access lists. First pauses the test clients that the lists name, and waits for their connections to
+     * end. For a connection made during the change, the test could not tell whether it should be blocked.
+     */
     private void changeLists(ListFiles next, Runnable change) {
         traffic.pauseListedClients();
         NEW_CONNECTIONS_SUCCEED.await(
@@ -185,8 +188,10 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     }
 
     /**
-     * Applies a bad configuration on one node and rolls it back on another. A source route of the previous
-     * configuration may use a host name. The bad change also removes that name from /etc/hosts.
+     * Applies an unwanted configuration on one node, and rolls it back on another node with {@code undo}.
+     *
+     * <p>For {@code ROLLBACK_WITHOUT_DNS}, the previous configuration has a source route with a host name. The unwanted
+     * change removes that name from /etc/hosts, so the rollback cannot resolve it.
      */
     private void goBack(Consumer<Node> undo) {
         Configuration good = site.configuration().withNamedSource(false);

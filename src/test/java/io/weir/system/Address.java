@@ -20,9 +20,7 @@ record Address(int net, int host) {
     static final Address ROUTED_CLIENT = new Address(17, 10);
     static final Address DENIED_CLIENT = new Address(18, 10);
 
-    /**
-     * The two clients in the access list files. Once the files exist, one client is blocked and the other is admitted.
-     */
+    /** The two clients that the access list files name. The files block one of them and admit the other. */
     static final List<Address> LISTED_CLIENTS = List.of(new Address(19, 10), new Address(19, 11));
 
     enum Family {

@@ -21,8 +21,8 @@ final class Bgp implements Steering {
     private static final Duration CONVERGENCE = Duration.ofSeconds(20);
 
     /**
-     * The shared BIRD configuration. The BFD timeout is five times the manual's, so that a busy machine does not
-     * withdraw routes.
+     * The BIRD configuration that the router and the nodes share. The BFD timeout is 2 s instead of the 0.4 s in
+     * docs/bgp.md, so that delays on a busy test machine do not cause routes to be withdrawn.
      */
     private static final String COMMON = """
             router id %s;

@@ -28,7 +28,7 @@ final class Client implements Runnable {
     /** The connect timeout. A SYN is retransmitted after one second, so this allows for a few lost SYNs. */
     private static final int CONNECT_MS = 4500;
 
-    /** The long timeout, which allows for TCP's backoff after a failover or with a full backlog. */
+    /** A long timeout. It allows for TCP retransmissions after a failover, or when a server's backlog is full. */
     private static final int PATIENT_MS = 25_000;
 
     private static final int DENIED_MS = 1500;
@@ -72,8 +72,8 @@ final class Client implements Runnable {
     private void open() throws IOException {
         Connection.Plan plan = connection.plan;
         int openMs = plan.isDenied() ? DENIED_MS : plan.service().has(Feature.SMALL_BACKLOG) ? PATIENT_MS : CONNECT_MS;
-        // Send everything in one segment. A server that uses SYN cookies may drop the first segment, and would then
-        // answer a second segment with an RST.
+        // Send all opening bytes in one TCP segment. A server that uses SYN cookies may drop the first segment without
+        // creating a socket. It would then answer a second segment with an RST.
         ByteArrayOutputStream first = new ByteArrayOutputStream();
         plan.opening().serverName().map(ClientHello::of).ifPresent(first::writeBytes);
         first.writeBytes(new byte[] {Server.OPEN, (byte) (connection.id >> 8), (byte) connection.id});

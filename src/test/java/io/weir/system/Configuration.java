@@ -38,8 +38,8 @@ import java.util.stream.Stream;
  * Writes the configuration file of a scenario.
  *
  * @param lists the access list files; empty until the first file fault is injected (see {@link Accidents})
- * @param hasNamedSource whether each proxy has a source route that is given by host name; that name is in /etc/hosts
- *     only while this is true
+ * @param hasNamedSource whether each proxy has a source route that selects its clients by host name. The name is listed
+ *     in /etc/hosts only while this flag is true
  */
 record Configuration(Scenario scenario, Version version, Optional<ListFiles> lists, boolean hasNamedSource) {
 
@@ -181,12 +181,14 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                 ":session-persistence {:timeout-sec 300 :group \"%s\" %s}"
                         .formatted(
                                 service.name(), service.has(PERSISTENCE_PREFIX) ? ":prefix-v4 24" : ":prefix-v6 128");
-            // The circuit breaker counts two things as errors: SYN retries after a full backlog, and RSTs from servers.
-            // If a service causes these, it needs a high threshold to keep its healthy servers in use.
+            // The circuit breaker counts an error when a SYN is retried because a server's backlog is full, and when a
+            // server sends an RST. Some services cause these errors on purpose. They need a high threshold, or the
+            // breaker would take their healthy servers out of use.
             case CIRCUIT_BREAKER ->
                 ":circuit-breaker {:enabled true :reset-timeout-ms 2000 :min-requests 2 :error-threshold %d}"
                         .formatted(service.has(SMALL_BACKLOG) || service.has(SERVER_RESETS) ? 200 : 2);
-            // A service either sets the :local-clients key or lists lo among its interfaces.
+            // There are two ways to serve local clients: the :local-clients key, or lo in the list of interfaces. Each
+            // service uses one of them.
             case CLIENTS_ON_NODES -> usesLocalClientsKey(service) ? ":local-clients true" : "";
             case SOURCE_ADDRESSES ->
                 ":source-addresses "
@@ -214,7 +216,10 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                         .collect(Collectors.joining(" ", ":source-routes [", "]"));
     }
 
-    /** The {@code :allow} or {@code :deny} key with its value. */
+    /**
+     * Returns the configuration text of a service's access list: the key {@code :allow} or {@code :deny}, and its
+     * value.
+     */
     private String list(Service service, Feature list) {
         if (lists.isPresent() && list == ListFiles.listOf(service)) {
             return ":%s {:file \"%s\"}".formatted(list, lists.get().file(service));

@@ -43,7 +43,7 @@ final class Connection {
         PLAIN,
         ROUTED_NAME,
         OTHER_NAME,
-        /** The client waits for the server's greeting, although the proxy waits for a TLS hello. */
+        /** The client sends nothing and waits for the server's greeting, while the proxy waits for a ClientHello. */
         SILENT;
 
         Optional<String> serverName() {
@@ -112,7 +112,7 @@ final class Connection {
     volatile double serverEnded = NEVER;
     volatile int bytesAfterFin;
 
-    /** Describes any corrupted bytes. Corruption is always a violation. */
+    /** Describes any corrupted bytes that were received. Corruption fails the test even during a fault. */
     volatile Optional<String> corruption = Optional.empty();
 
     /** Tells a long-lived connection to do a last exchange and close. */

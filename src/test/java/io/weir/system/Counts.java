@@ -51,8 +51,8 @@ final class Counts {
                 .count();
         long most = all.stream().mapToLong(one -> mostCounted(site, one)).sum();
         long counted = counts.stream().mapToLong(Long::longValue).sum();
-        // With VRRP, the master's count alone must include every connection, because its limits and commands use only
-        // that count. The list "counts" is indexed by node.
+        // With VRRP, the master alone must count every connection, because its connection limits and admin commands
+        // ignore the other nodes' counts. The list "counts" is indexed by node.
         long countedByActive = site.steering.usesAllNodes() || counts.size() < site.nodes.size()
                 ? counted
                 : counts.get(site.steering.active().index);
@@ -86,7 +86,7 @@ final class Counts {
         if (!connection.isOpenAtServer()) {
             return endedUnseen(connection) ? 1 : 0;
         }
-        // If a connection's packets pass through two nodes, both may count it. The manual documents this.
+        // A connection whose packets pass through two nodes may be counted by both, as the manual says.
         Service service = connection.plan.service();
         return service.has(Feature.BGP) && service.has(Feature.FULL_NAT) || service.isOnNode(connection.server) ? 2 : 1;
     }
@@ -103,7 +103,10 @@ final class Counts {
         return site.history.connections().anyMatch(one -> belongsTo(one, row) && endedUnseen(one));
     }
 
-    /** Aborts the connections that may have been lost, so that no socket waits for a peer that is gone. */
+    /**
+     * Aborts the open connections that an injected event may have broken. Otherwise a socket could keep waiting for a
+     * remote end that is gone.
+     */
     static void abortLost(History history) {
         history.connections()
                 .filter(one -> one.isOpen() && history.mayBeLost(one))

@@ -27,7 +27,7 @@ record Explanations(Site site, Traffic traffic) {
         }
         for (Address client : clients) {
             Plan plan = traffic.plan(service, Connection.Kind.CLIENT_CLOSES, client);
-            // The command identifies an SNI client by its server name, so it cannot describe a client without TLS.
+            // "weir explain" needs a server name to predict an SNI route, so skip clients that send none.
             if (!service.has(SNI) || plan.opening().serverName().isPresent()) {
                 check(traffic.prepare(plan).orElseThrow());
             }
@@ -41,7 +41,8 @@ record Explanations(Site site, Traffic traffic) {
                         plan.arrivesFrom().withPort(plan.family(), prepared.connection().id),
                         plan.service().vip().withPort(plan.family(), plan.port()),
                         plan.opening().serverName().map(name -> "&sni=" + name).orElse(""));
-        // The router chooses among the active nodes, and each has its own round robin position and source address.
+        // With ECMP, any node may receive the connection. Nodes differ in round robin position and source address, so
+        // ask every active node, and require one prediction to match.
         List<JsonNode> answers = (site.steering.usesAllNodes() ? site.nodes : List.of(site.steering.active()))
                 .stream().map(node -> node.get(question)).toList();
         Connection connection = plan.isDenied() ? prepared.start() : prepared.run();

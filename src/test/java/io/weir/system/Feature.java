@@ -107,7 +107,10 @@ enum Feature {
     ROLLBACK_WITHOUT_DNS(Kind.ACCIDENT),
     RESTORE(Kind.ACCIDENT);
 
-    /** The kinds of features. The first four kinds apply to a whole scenario, and the others to a single service. */
+    /**
+     * The kinds of features. NETWORK, SITE, EVENT and ACCIDENT features apply to a whole scenario. The others apply to
+     * a single service.
+     */
     enum Kind {
         NETWORK,
         SITE,
@@ -129,7 +132,7 @@ enum Feature {
             return this == EVENT || this == ACCIDENT;
         }
 
-        /** Whether exactly one feature of this kind is chosen. */
+        /** Whether the features of this kind are alternatives, of which exactly one must be chosen. */
         boolean isChoice() {
             return this == NETWORK || this == MODE || this == FAMILY;
         }
@@ -138,7 +141,8 @@ enum Feature {
     final Kind kind;
 
     /**
-     * The configuration text that enables this feature, if it is constant. Otherwise {@link Configuration} builds it.
+     * The configuration text that enables this feature. It is empty if the feature has no fixed text; {@link
+     * Configuration} then builds any text that is needed.
      */
     final String keys;
 
@@ -151,7 +155,10 @@ enum Feature {
         this.keys = keys;
     }
 
-    /** Returns the features that this feature depends on. Without them, Weir rejects it or it has no effect. */
+    /**
+     * Returns the features that this feature requires. If one is missing, Weir rejects the configuration or this
+     * feature has no effect.
+     */
     List<Feature> needs() {
         return switch (this) {
             case THREE_NODES -> List.of(BGP);
@@ -173,19 +180,22 @@ enum Feature {
     /** The features that cannot be combined with this one. Each pair is listed once. */
     private List<Feature> excludes() {
         return switch (this) {
-            // With BGP, the VIPs are not addresses of the nodes, and each node has its own source addresses. Plain NAT
-            // is excluded because the servers would need connection marks to route their replies.
+            // With BGP, the VIPs are routed to the nodes and not assigned to them. That rules out NO_ADDRESS,
+            // LOCAL_ADDRESS, CLIENTS_ON_NODES and TWO_MASTERS. SOURCE_ADDRESSES is excluded because each node already
+            // has its own source addresses. NAT is excluded because the servers would need connection marks to route
+            // each reply back through the right node.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
-            // Weir rejects the first six of these features in DSR mode. SERVER_RESETS is excluded because a server's
-            // RST bypasses Weir, which would then count the connection as open for minutes.
+            // In DSR mode, Weir rejects all of these features except SERVER_RESETS. That feature is excluded because a
+            // server's RST bypasses Weir, so Weir would count the connection as open for minutes.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
-            // With two masters, both nodes have the VIP, so neither can send packets for the VIP to the other.
+            // With two VRRP masters, the VIP is a local address on both nodes. A packet that one node sends to the VIP
+            // therefore never reaches the other node.
             case TWO_MASTERS -> List.of(SERVERS_ON_NODES, CLIENTS_ON_NODES);
             // A server with a full backlog may drop the final ACK of a SYN cookie handshake. If the client expects the
             // server to send first, both ends then wait forever, even without Weir.
             case SMALL_BACKLOG -> List.of(SERVER_SPEAKS_FIRST);
             case STORED_PERSISTENCE -> List.of(SNI, HASHED_PERSISTENCE);
-            // A listener on lo cannot have native XDP.
+            // CLIENTS_ON_NODES makes Weir listen on the loopback interface, which does not support native XDP.
             case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);

@@ -68,8 +68,8 @@ final class History {
         }
 
         /**
-         * Returns the seconds for which Weir waits for a TLS ClientHello before it connects a silent client to a
-         * server.
+         * Returns how long the connection's setup is delayed, in seconds. If a client sends nothing, Weir waits 3
+         * seconds for a TLS ClientHello before it connects the client to a server.
          */
         private static double helloWait(Connection connection) {
             return connection.plan.opening() == Connection.Opening.SILENT ? 3 : 0;

@@ -78,8 +78,8 @@ record Judge(History history) {
         }
         InetSocketAddress peer = one.peer.orElseThrow();
         List<Address> allowed = new ArrayList<>(service.sourceAddresses());
-        // Just after a failover, a node may not have noticed the VIP yet. It then uses its own address as the NAT
-        // source.
+        // Just after a failover, a node may not have noticed that it now holds the VIP. It then uses its own address as
+        // the NAT source instead of the VIP.
         if (service.has(NO_ADDRESS) && history.openedIn(Rule.MOVING, one)) {
             allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));
         }
@@ -130,9 +130,9 @@ record Judge(History history) {
 
     /**
      * Whether a connection respects session persistence. It must reach the same server as the client's latest
-     * connection, unless it is allowed to move. In an active-active cluster, replication takes time, so a node may not
-     * know the latest connection yet. An earlier connection therefore also counts if it began at most one replication
-     * delay before the latest.
+     * connection, unless the pool of targets has changed. In an active-active cluster, a node may not have received the
+     * replica of the latest connection yet. So the server of an older connection is also accepted, if that connection
+     * began at most {@code REPLICATION_SECONDS} before the latest.
      */
     private boolean follows(List<Connection> earlier, Connection one) {
         double delay = one.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
@@ -154,8 +154,8 @@ record Judge(History history) {
 
     private static boolean isPersistent(Connection one) {
         Service service = one.plan.service();
-        // Skip the clients from the access list files. Their first connections may overlap, and can then reach
-        // different servers because no persistence entry exists yet.
+        // Skip the clients that appear in access list files. Such a client may open its first connections concurrently.
+        // It has no persistence entry yet, so these connections can reach different servers.
         if (Address.LISTED_CLIENTS.contains(one.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }
@@ -174,8 +174,9 @@ record Judge(History history) {
     }
 
     /**
-     * Whether the pool changed between the choices of the two connections' targets. The earlier connection can get its
-     * target last, because a silent client waits for the hello timeout.
+     * Whether the pool of targets changed between the two connections' target selections. The connection that began
+     * first may be the last to get a target: if its client sends nothing, the node waits for the TLS ClientHello until
+     * a timeout.
      */
     private boolean mayMove(Connection before, Connection after) {
         double lastServed = Math.max(before.served, after.served);

@@ -48,7 +48,7 @@ record ListFiles(Path directory, Address blocked) {
                 .collect(Collectors.joining("\n", "", "\n"));
     }
 
-    /** The same files, with the blocked and the admitted client swapped. */
+    /** Returns a copy in which the denied and the allowed test client are swapped. */
     ListFiles swapped() {
         return new ListFiles(directory, admitted());
     }

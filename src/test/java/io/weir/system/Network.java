@@ -60,8 +60,8 @@ final class Network {
         clients = lab.host("clients");
         connectClients();
         nets().forEach(net -> plug(router, "router", "eth" + net, Address.router(net)));
-        // Hash on addresses, protocol and ports. Policy 1 is unsuitable: it uses the sending socket's hash, which a
-        // veth preserves and which changes with each retransmission.
+        // Make ECMP hash on addresses, protocol and ports (policy 3). Policy 1 would use the sending socket's hash,
+        // which survives a veth. That hash changes with each retransmission, so a connection would change nodes.
         router.run("sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1"
                 + " net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"
                 + " net.ipv6.fib_multipath_hash_policy=3 net.ipv6.fib_multipath_hash_fields=0x37");
@@ -95,7 +95,7 @@ final class Network {
         return new Address(serverNet, 30);
     }
 
-    /** The servers' gateway to the clients, which moves with the VIPs. */
+    /** The address of the servers' default gateway. It is a floating address on the node that holds the VIPs. */
     Address gateway() {
         return new Address(serverNet, 254);
     }
@@ -121,7 +121,7 @@ final class Network {
                 .collect(Collectors.joining("\n")));
     }
 
-    /** Disables offloads if the scenario uses XDP, because XDP on a veth needs complete frames. */
+    /** Disables checksum and segmentation offloads in XDP scenarios. XDP needs frames as they appear on a wire. */
     private void asWire(Link link) {
         if (scenario.has(XDP_NATIVE) || scenario.has(XDP_GENERIC)) {
             link.withoutOffloads();
@@ -237,8 +237,9 @@ final class Network {
     }
 
     /**
-     * Fills the link's queue with 0.4 s of data, so that all SYNs reach the server before any handshake completes.
-     * Otherwise the first handshakes would fill the server's backlog.
+     * Queues 0.4 s of data on the slow link to the clients. The SYN-ACKs wait behind this data, so all SYNs reach the
+     * server before any handshake completes. Otherwise the first completed handshakes would fill the server's backlog,
+     * and the server would drop the later SYNs.
      */
     private static Void fillQueue() throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {

@@ -83,7 +83,10 @@ final class Node {
         isPowered = true;
     }
 
-    /** Ends the process and the data path. The cables are removed first, so peers and clients get no notice. */
+    /**
+     * Simulates a power failure: ends the process and the data path. The caller unplugs the node first, so peers and
+     * clients are not notified.
+     */
     void powerOff() {
         isPowered = false;
         kill();
@@ -108,8 +111,9 @@ final class Node {
     }
 
     /**
-     * A weir command with the node's own /etc/hosts, /etc/resolv.conf and /run/weir. It runs in its own session to get
-     * a fair share of CPU time on a busy machine, because a real host has its own processors.
+     * Returns a weir command line that uses the node's own /etc/hosts, /etc/resolv.conf and /run/weir. A real host has
+     * its own CPUs. To approximate that on a busy machine, setsid starts a new session, which gets its own fair share
+     * of CPU time from the scheduler.
      */
     private String[] words(String... arguments) {
         List<String> words = new ArrayList<>(List.of(

@@ -118,8 +118,8 @@ record NodeEvents(Site site, History history) {
     }
 
     /**
-     * Blocks the cluster traffic of one node until it declares a peer dead. With {@code twoMasters}, the backup also
-     * takes the VIPs during that time.
+     * Cuts one node off from the cluster until it declares a peer dead. If {@code twoMasters} is true, the VRRP backup
+     * also takes the VIPs meanwhile, so that two nodes hold them (split brain).
      */
     void split(boolean twoMasters) {
         Node node = site.steering.active();

@@ -13,8 +13,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Waits until the nodes report that a server is out of use or back in use. Failed connections are tolerated until then,
- * up to a deadline. Later connections show whether the report was true.
+ * Waits until the nodes report that a server is out of use or back in use. Until that report or a deadline, the test
+ * tolerates failed connections. After it, the test's connections verify that the report was true.
  */
 record Pools(Site site) {
 
@@ -53,7 +53,7 @@ record Pools(Site site) {
     }
 
     /**
-     * Performs the manual's recovery steps after a server failure, and waits until the configured weights apply again.
+     * Follows the user manual's steps to bring a failed server back. Waits until the configured weights apply again.
      */
     void restore(Service service) {
         OPERATIONS_SUCCEED.await(

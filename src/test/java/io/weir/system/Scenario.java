@@ -44,9 +44,9 @@ record Scenario(
     }
 
     /**
-     * Inserts file and revision faults ("accidents") between the events. They use a separate random generator and add
-     * no other feature, so they do not change the rest of the scenario. A scenario that uses revisions gets more
-     * accidents, because such scenarios are rare.
+     * Inserts "accidents" between the events. An accident is a fault in a file or in a revision (a version of the
+     * cluster's shared configuration). Accidents use a separate random generator and add no other feature, so the rest
+     * of the scenario stays the same. Few scenarios use revisions, so those scenarios get more accidents.
      */
     private Scenario withAccidents() {
         Random random = Seed.random(~seed);

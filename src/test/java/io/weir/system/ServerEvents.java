@@ -22,8 +22,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The test events that affect backend servers. An event affects the server with the same number in every service, and
- * ends when that server is back in use.
+ * Disruptions that a test applies to backend servers, such as a crash or a drain. The servers of each service are
+ * numbered, and a disruption hits server number {@code server} in every service. It ends when those servers are back in
+ * use.
  */
 record ServerEvents(Site site, History history, int server) {
 
@@ -37,8 +38,8 @@ record ServerEvents(Site site, History history, int server) {
         Predicate<Service> ends = service -> crashes || service.has(RESET_UNHEALTHY);
         Period changes = changes();
         Period ending = mayEnd(ends);
-        // Without health checks, only retries keep new connections away from the failed server. Connections in its
-        // backlog are lost.
+        // A service without health checks keeps sending new connections to the failed server, so they may be refused
+        // unless they are retried. Connections that wait in the server's accept queue when it fails are always lost.
         Period down =
                 history.begin(Rule.MAY_BE_REFUSED, one -> !one.plan.service().has(HEALTH_CHECK) && !isRetried(one));
         Period undetected = history.begin(Rule.MAY_BE_REFUSED, one -> !isRetried(one));
@@ -65,7 +66,8 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // A retry needs another active server. A backup that is not in use yet does not get retries.
+        // A retry needs a second active server. If server 1 is a backup, only server 0 is active, and retries never go
+        // to a standby backup.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }

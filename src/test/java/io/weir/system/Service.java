@@ -34,7 +34,10 @@ record Service(int number, Set<Feature> features) {
     static final List<Integer> SERVERS = List.of(0, 1, 2);
     static final String ROUTED_NAME = "routed.test";
 
-    /** A route and its group of targets. Events never disable server 2, so each group always has a usable server. */
+    /**
+     * The routes of a service, each with the numbers of its servers. Every route includes server 2, which no test event
+     * disables, so every route always has a usable server.
+     */
     enum Route {
         DEFAULT(SERVERS),
         BY_SOURCE(List.of(1, 2)),

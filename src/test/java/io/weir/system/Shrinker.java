@@ -39,7 +39,10 @@ final class Shrinker {
         return shrinker.smallest;
     }
 
-    /** Tries the scenario without these parts. If the failure disappears, tries each half of the list separately. */
+    /**
+     * Removes these parts (services, events or features) from the scenario if it still fails without them. Otherwise
+     * tries to remove each half of the list separately.
+     */
     private void drop(List<String> parts) {
         List<String> kept = new ArrayList<>(smallest.scenario().parts());
         if (trialsLeft == 0 || !kept.removeAll(parts)) {

@@ -7,12 +7,12 @@ interface Steering {
     /** A node that gets clients' packets. */
     Node active();
 
-    /** Whether all nodes get traffic, so that a joining node takes over connections. */
+    /** Whether traffic is spread over all nodes. If so, a node that joins gets some of the existing connections. */
     boolean usesAllNodes();
 
-    /** Adds a node that has become ready. Returns once the node is a VRRP backup or has BGP routes. */
+    /** Lets a ready node receive traffic. Waits until the node is a VRRP backup, or its BGP routes are installed. */
     void join(Node node);
 
-    /** Called when a node is in standby or has lost its cables. Returns when the other nodes get its packets. */
+    /** Called when a node is in standby or disconnected. Waits until the other nodes have taken over its traffic. */
     void leave(Node node);
 }

@@ -96,7 +96,7 @@ class SystemScenariosTest {
     }
 
     @Test
-    void a_minimized_scenario_keeps_the_features_that_its_failing_event_requires() {
+    void minimizing_a_scenario_keeps_the_prerequisites_of_the_event_that_fails() {
         Function<Scenario, Outcome> trial = scenario -> new Outcome(
                 scenario,
                 0,
@@ -144,7 +144,7 @@ class SystemScenariosTest {
         assertThat(Scenario.of(whole.seed()).keep(smallest.parts())).isEqualTo(smallest);
     }
 
-    /** Simulates a scenario run with a bug in which backup targets do not survive a failover. */
+    /** Fakes a scenario run. It fails for each service that combines backup targets with a node power-off. */
     private static Outcome trial(Scenario scenario) {
         List<Violation> violations = scenario.services().stream()
                 .filter(service -> service.has(Feature.BACKUP) && service.has(Feature.POWER_OFF))

@@ -84,8 +84,9 @@ public final class SystemTestCommand implements Callable<Integer> {
     }
 
     /**
-     * Generates the scenario for a seed. When an earlier Weir version is tested, newer configuration keys are omitted.
-     * By default, file and revision faults are then omitted too, because they need newer commands.
+     * Generates the scenario for a seed. With {@code --against}, which tests an earlier Weir version, the scenario
+     * omits newer configuration keys. It also omits the injected faults in files and revisions ("accidents"), because
+     * they need newer commands. The option {@code --accidents} keeps those faults.
      */
     private Scenario whole(long number) {
         Scenario scenario = against.isPresent() ? Scenario.of(number).withReleasedKeysOnly() : Scenario.of(number);

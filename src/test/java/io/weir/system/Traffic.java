@@ -76,8 +76,8 @@ final class Traffic implements AutoCloseable {
     }
 
     /**
-     * Opens connections from the clients in the access list files. The blocked client connects on every call, to detect
-     * even a brief moment in which a node has no access list.
+     * Opens connections from the clients that the access list files name. The denied client tries to connect on every
+     * call, so that the test notices if a node is even briefly without its access list.
      */
     private synchronized void openListed(Service service) {
         for (Address client : Address.LISTED_CLIENTS) {
@@ -105,8 +105,8 @@ final class Traffic implements AutoCloseable {
             clients.add(Address.DENIED_CLIENT);
         }
         Kind kind = any(brief);
-        // Open fewer UDP flows than TCP connections. A UDP flow is counted for seconds after its last datagram, so many
-        // flows would exhaust a target's connection limit.
+        // Replace two of three UDP flows with TCP connections. A UDP flow counts towards its target's connection limit
+        // for seconds after its last datagram, so many flows would exhaust the limit.
         boolean skips = kind == Kind.UDP && random.nextInt(3) > 0;
         open(plan(service, skips ? Kind.CLIENT_CLOSES : kind, any(clients)));
     }

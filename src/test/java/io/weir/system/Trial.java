@@ -60,8 +60,9 @@ final class Trial {
     }
 
     /**
-     * Lets traffic run for a while, during which no connection may fail. The next event excuses failures of connections
-     * opened up to {@code History.LEAD_SECONDS} earlier, so this wait must be longer than that.
+     * Lets traffic run for a while, during which no connection may fail. The wait must exceed
+     * {@code History.LEAD_SECONDS}, because failures within that time before the next injected event are blamed on the
+     * event and tolerated.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());
@@ -138,7 +139,8 @@ final class Trial {
     /** Connects many clients while the servers accept nothing. The clients must wait and then be served. */
     private void burst(List<Service> services) {
         history.log("a burst of clients for busy servers");
-        // Relax the persistence check during the burst, because a SYN retry moves a client to another server.
+        // Relax the session persistence check during the burst. If a busy server does not answer, Weir retries the SYN
+        // on another server, so the client changes servers.
         History.Period retries =
                 history.begin(Rule.POOL_CHANGES, one -> one.plan.service().has(Feature.RETRIES));
         List<Traffic.Prepared> clients = services.stream()

@@ -26,7 +26,10 @@ final class Violation extends RuntimeException {
         DRAINS_COMPLETE,
         DENIED_ARE_NOT_SERVED,
         CLIENT_ADDRESS_IS_CORRECT,
-        /** A connection goes to a server of its route that is not drained, down, removed or an unused backup. */
+        /**
+         * A connection goes to an eligible server of its route. Drained, down and removed servers are ineligible, and
+         * so are backups that are not in use.
+         */
         SERVER_IS_ELIGIBLE,
         PERSISTENCE_HOLDS,
         EXPLAIN_AGREES,

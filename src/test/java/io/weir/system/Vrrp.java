@@ -58,8 +58,8 @@ final class Vrrp implements Steering {
     }
 
     /**
-     * Adds the addresses to a node and announces them to the neighbours. The kernel announces a new IPv6 address
-     * itself, unless it has `nodad`.
+     * Adds the floating addresses to a node, and announces them to the neighbours. Only IPv4 needs arping. The kernel
+     * announces a new IPv6 address itself, provided that the address is added without {@code nodad}.
      */
     void claim(Node node) {
         node.host()

@@ -1,6 +1,7 @@
 /**
- * The system test. A seed gives a {@link io.weir.system.Scenario}: a network, proxies, traffic and events. A trial runs it on real
- * nodes in network namespaces, records what the sockets of clients and servers see, and checks the invariants. It knows the
- * product only by its configuration file, its admin API and its manual.
+ * The system test. A random seed generates a {@link io.weir.system.Scenario}: a network, proxies, traffic and events.
+ * The test runs the scenario on real nodes in network namespaces. It records what the sockets of clients and servers
+ * see, and checks the invariants. It is a black-box test that relies only on Weir's configuration file, admin API and
+ * manual.
  */
 package io.weir.system;

@@ -45,7 +45,7 @@ public final class BackgroundProcess implements AutoCloseable {
         return process.pid();
     }
 
-    /** The process and its descendants, youngest first. If they are killed in this order, no parent can replace a child. */
+    /** Returns the ids of the process and its descendants, with the descendants first. */
     public List<Long> processes() {
         List<Long> all = new ArrayList<>(List.of(pid()));
         process.descendants().map(ProcessHandle::pid).forEach(all::add);

@@ -64,7 +64,7 @@ public final class Browser implements AutoCloseable {
         return driver.call("POST", session + path, Optional.of(body));
     }
 
-    /** A command of the DevTools protocol. */
+    /** Sends a Chrome DevTools Protocol command, and returns its result. */
     private JsonNode devTools(String command, Map<String, Object> parameters) {
         return post("/goog/cdp/execute", Map.of("cmd", command, "params", parameters));
     }
@@ -81,8 +81,9 @@ public final class Browser implements AutoCloseable {
     }
 
     /**
-     * Speeds up the timers and the clock of pages opened from now on, to test what they show after minutes. The clock
-     * runs at normal speed while a page is busy; otherwise a page on a slow machine would report its node as lost.
+     * Speeds up the timers of pages opened from now on, so that a test need not wait for minutes. The page's clock
+     * skips ahead only when a timer fires. If it ran fast all the time, a slow response would look like a timeout, and
+     * the page would report the Weir node as unreachable.
      */
     public void hasten(int times) {
         devTools("Page.addScriptToEvaluateOnNewDocument", Map.of("source", """

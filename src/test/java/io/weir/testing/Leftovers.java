@@ -50,7 +50,7 @@ public final class Leftovers {
         for (Path directory : List.of(BPF, FILES)) {
             children(directory).stream().filter(path -> isOf(name(path), name)).forEach(Leftovers::removeTree);
         }
-        // a node's files in /run/weir have its pin path in their names
+        // A node names its files in /run/weir after its bpffs directory, so their names contain this name.
         tree(RUN.resolve("weir")).stream()
                 .filter(path -> name(path).matches(".*" + name + "([^0-9].*)?"))
                 .forEach(Leftovers::removeTree);

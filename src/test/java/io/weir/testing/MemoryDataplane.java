@@ -79,7 +79,7 @@ public final class MemoryDataplane implements Dataplane {
 
     public volatile boolean unreadable;
 
-    /** Whether a strict data path accepts a group without targets. */
+    /** Whether the consistency check of {@link #strict} allows a reference to a group that has no targets. */
     public volatile boolean emptyGroups;
 
     /** A latch that blocks every write until it is released. */

@@ -4,8 +4,8 @@ import io.weir.linux.KernelException;
 import io.weir.linux.bpf.BpfProgram;
 
 /**
- * Runs an XDP program on frames. The program rewrites each frame and redirects it to an interface. With either
- * implementation, the receiving program gets XDP frames as if from a real NIC.
+ * Generates test traffic by running an XDP program on frames. The program rewrites each frame and redirects it to an
+ * interface. The XDP program under test then receives the frames as if they came from a real NIC.
  */
 public sealed interface FrameSource extends AutoCloseable permits LiveFrames, RelayedFrames {
 

@@ -35,7 +35,7 @@ final class MetricsPage extends Handler.Abstract {
     private final Metrics metrics;
     private final HeapShare readings = new HeapShare(Heap.LIMIT / 16);
 
-    /** The metrics of one scrape, with the heap that stays reserved for them until they are sent. */
+    /** The metrics of one scrape. {@code lease} reserves heap memory for them until they have been sent. */
     private record Reading(List<MetricFamily> families, HeapShare.Lease lease) {}
 
     MetricsPage(String path, Metrics metrics) {
@@ -67,8 +67,8 @@ final class MetricsPage extends Handler.Abstract {
     }
 
     /**
-     * Reads the metrics, and then reserves heap for them, because their size is not known in advance. The method is
-     * synchronized, so that only one result at a time can be without a reservation.
+     * Reads the metrics and reserves heap memory for them. Their size is unknown in advance, so reading comes first.
+     * The method is synchronized, so that at most one scrape at a time uses memory that is not yet reserved.
      */
     private synchronized Reading read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {
@@ -102,7 +102,7 @@ final class MetricsPage extends Handler.Abstract {
             response.getHeaders().put(HttpHeader.CONTENT_TYPE, format.contentType());
             response.getHeaders().put(HttpHeader.CONNECTION, "close");
             if (response.getRequest().getConnectionMetaData().getHttpVersion() == HttpVersion.HTTP_1_1) {
-                // Without chunked encoding, Prometheus could not tell a truncated response from a complete one.
+                // The final chunk marks the end of the body, so Prometheus can detect a truncated response.
                 response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, "chunked");
             }
         }

@@ -96,7 +96,7 @@ record NodeMetrics(
         MetricFamily refused =
                 page.counter("lb_admin_refused_total", "Admin API requests denied, by reason.", "reason");
         refusedCalls.get().forEach((reason, count) -> refused.add(count, reason));
-        // Publish every kind of problem, even with a count of 0, so that alert rules see its first increase.
+        // Publish every kind of problem, even with a count of 0, so that alert rules see the step from 0 to 1.
         MetricFamily problems = page.gauge("lb_outages", "Current problems by kind; 'weir status' lists them.", "kind");
         List<Outage.Ongoing> ongoing = outages.get();
         for (Outage.Kind kind : Outage.Kind.values()) {

@@ -45,7 +45,7 @@ public final class ReloadCounts {
         lastGoodAt = at;
     }
 
-    /** @param reasons at least one error message, with the one to show first */
+    /** @param reasons the error messages, at least one; the status shows only the first */
     public synchronized void failed(Result result, List<String> reasons) {
         counts.merge(result, 1L, Long::sum);
         failure = Optional.of("the last reload failed, so the previous configuration stays in force: "
@@ -55,8 +55,8 @@ public final class ReloadCounts {
     }
 
     /**
-     * Counts a reload that failed because of a configuration sent to the admin API. This does not raise the {@code
-     * reload_failed} alert, because the node's own file is not at fault.
+     * Counts a failed reload of a configuration that was sent to the admin API. This does not raise the
+     * {@code reload_failed} alert, because the node's own configuration file is not at fault.
      */
     public synchronized void failedForCaller(Result result) {
         counts.merge(result, 1L, Long::sum);

@@ -40,8 +40,8 @@ final class TrafficMetrics {
     private final MonotonicCounts<ProxyTarget, Place> proxyVolumes = new MonotonicCounts<>(4);
 
     /**
-     * @param snapshots supplies the node's current state. It is called again after the counters are read, to skip
-     *     counters whose target index was reassigned in the meantime.
+     * @param snapshots supplies the node's current state. It is called again after the counters are read. If a target
+     *     index has been given to another target in between, that index's counters are skipped.
      */
     TrafficMetrics(Supplier<Snapshot> snapshots, DataPathCounts counts, Latencies latencies) {
         this.snapshots = snapshots;
@@ -113,7 +113,7 @@ final class TrafficMetrics {
         Map<ProxyTarget, Long> active = new LinkedHashMap<>();
         Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
         backends.forEach((target, backend) -> {
-            if (target.endpoint().equals(targets.get(backend.index()))) { // start each configured target at 0
+            if (target.endpoint().equals(targets.get(backend.index()))) { // list targets without connections as 0
                 active.put(target, 0L);
                 rows.put(target, Map.of(backend.place(), new long[1]));
             }

@@ -71,7 +71,7 @@ public final class EventStreams implements AutoCloseable {
                         .by(request -> RouteResponse.ok(stream(request))));
     }
 
-    /** Starts a thread that records recent events. The thread also drops the backlog of clients that stop reading. */
+    /** Starts a thread that records recent events. The thread also discards the queues of stalled clients. */
     public void remember() {
         Sources sources = new Sources(Set.copyOf(EventView.REMEMBERED));
         Thread.ofVirtual().name("weir-admin-events").start(() -> {
@@ -133,7 +133,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Events that wait until earlier route events are sent, so that a weight change arrives after its cause. */
+        /** Notices that wait for earlier route changes to be sent, so that a weight change arrives after its cause. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(Set<String> kinds) {

@@ -126,8 +126,8 @@ record OneTargetRoutes(ManagedNode node) {
     }
 
     /**
-     * Normalizes a target's address, so that different spellings of it match. Otherwise a lookup could wrongly report
-     * that the target does not exist. The port "any" is dropped, as in the configuration file.
+     * Normalizes a target's address, so that a lookup finds the target however its address is written. For example,
+     * "10.0.0.1:any" and "10.0.0.1" name the same target.
      */
     private String canonical(String text, Proxy proxy) {
         try {

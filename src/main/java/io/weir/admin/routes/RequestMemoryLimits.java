@@ -45,7 +45,7 @@ public final class RequestMemoryLimits {
     /**
      * Reserves heap for listing all targets.
      *
-     * @param afterChange whether the list is the response to a write request, which has a separate budget
+     * @param afterChange whether the list answers a write request. Such lists have a separate heap budget
      */
     HeapShare.Lease rows(boolean afterChange) {
         long rows = snapshots.get().proxies().stream()

@@ -26,8 +26,8 @@ public record RevisionRoutes(ManagedNode node) {
     private static final int MAX_CONFIRM_SEC = 86_400;
 
     /**
-     * @param state {@code running}, {@code refused} or {@code earlier}. After a network partition, two revisions can
-     *     conflict. The loser is {@code lost}, and becomes {@code aside} once the conflict is settled.
+     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} or {@code aside}. If both sides of a
+     *     partition made revisions, one side's are {@code lost}. They become {@code aside} once that is resolved
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}
@@ -179,7 +179,7 @@ public record RevisionRoutes(ManagedNode node) {
      * use an invitation to obtain the cluster's keys.
      */
     private RouteResponse invite() {
-        of(node); // throws unless revisions are enabled; without them, the API must not reveal cluster keys
+        of(node); // throws if revisions are off, because only with them may the API reveal cluster keys
         AdminApi api = node.settings().control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
             throw new HttpError(

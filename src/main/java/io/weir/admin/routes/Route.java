@@ -147,7 +147,7 @@ public record Route(
         return answers(Shape.listOf(type)).by(call -> RouteResponse.ok(views.apply(call)));
     }
 
-    /** Makes the handler first reserve enough heap to list all targets. Call this after setting the handler. */
+    /** Wraps the handler to reserve heap for a response that lists all targets. The handler must be set already. */
     Route withRowMemory() {
         return by(call -> {
             call.admitRows();
@@ -159,7 +159,7 @@ public record Route(
         return new Route(method, path, summary, access, parameters, request, status, response, other);
     }
 
-    /** The path in Javalin's syntax. There, {@code <source>} also matches the slash of a prefix like 10.0.0.0/8. */
+    /** Returns the path in Javalin's syntax. Angle brackets let a parameter contain a slash, as in 10.0.0.0/8. */
     public String pattern() {
         return path.replace("{source}", "<source>");
     }

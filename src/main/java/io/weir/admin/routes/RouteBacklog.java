@@ -9,14 +9,14 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The route changes that are still to be sent to one client of the event stream. One operation, such as a reload, can
- * change thousands of routes. All clients share that operation's list of changes, and each takes a few at a time.
+ * The route changes that are still to be sent to one client of the event stream. A reload can change thousands of
+ * routes. So all backlogs share one list of those changes, and each client reads a few entries at a time.
  */
 final class RouteBacklog implements AutoCloseable {
 
     /**
-     * The maximum number of unsent changes. Unsent changes keep old configurations in memory, so a larger backlog is
-     * dropped when more changes arrive.
+     * The maximum number of unsent changes. If more changes arrive while the backlog is over this limit, the backlog is
+     * discarded. The limit exists because unsent changes keep old configurations in memory.
      */
     static final int MAX_BEHIND = 32_768;
 
@@ -31,8 +31,8 @@ final class RouteBacklog implements AutoCloseable {
     }
 
     /**
-     * Moves new route changes from the subscription to the backlog. The thread that serves the client may be blocked in
-     * a socket write, so a background thread must also call this method.
+     * Moves new route changes from the subscription to the backlog. A background thread must call this method too,
+     * because the thread that serves the client cannot call it while blocked in a socket write.
      */
     synchronized void collect() {
         for (List<RouteChange> step : subscription.take(Integer.MAX_VALUE)) {

@@ -11,8 +11,8 @@ record StandbyRoutes(ManagedNode node) {
     record StandbyView(boolean standby) {}
 
     /**
-     * Returns a warning if the node uses both BGP and full NAT. Its connections then cannot move to a peer, because
-     * backends send their replies to this node's own source addresses.
+     * Returns a warning if the node uses both BGP and full NAT. Backends then reply to source addresses that only this
+     * node has. So its connections still depend on this node after a peer has taken over the VIPs.
      */
     private String fullNatWarning() {
         return node.bgp().get().vips().isEmpty() || node.sources().get().isEmpty()

@@ -28,7 +28,7 @@ public final class StatusRoutes {
     /** How long packet counters are cached, because reading all of them from the kernel is expensive. */
     private static final Duration OLDEST_VERDICTS = Duration.ofMillis(100);
 
-    /** How long to cache the host settings that block traffic. Finding them requires reading all firewall rules. */
+    /** How long to cache the list of host settings that block traffic. Building it reads all firewall rules. */
     private static final Duration OLDEST_OBSTACLES = Duration.ofSeconds(30);
 
     private final ManagedNode node;
@@ -234,8 +234,8 @@ public final class StatusRoutes {
     }
 
     /**
-     * Lists the host settings that block traffic. Most come from a cache, but disabled IP forwarding is taken from the
-     * node's current problems, which are more up to date.
+     * Lists the host settings that block traffic. Most entries come from a cache. The entry for disabled IP forwarding
+     * comes from {@code outages}, which is more up to date than the cache.
      */
     private List<String> obstacles(List<Ongoing> outages) {
         Stream<String> forwarding = outages.stream()

@@ -30,7 +30,7 @@ final class AdminListener {
 
     private static final int CONNECTIONS = 256;
 
-    /** The socket's send buffer size. It is small, so that the server soon notices a client that stops reading. */
+    /** The socket's send buffer size. A small buffer fills quickly, which reveals a client that has stopped reading. */
     private static final int SEND_BUFFER = 64 << 10;
 
     private static final Duration IDLE = Duration.ofSeconds(30);

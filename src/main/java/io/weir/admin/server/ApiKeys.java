@@ -58,7 +58,8 @@ final class ApiKeys {
                 throw new UnusableFileException(what + " holds no key: " + ALLOWED);
             }
             return text;
-        } catch (NoSuchFileException missing) { // omit the cause: its file name may be a key given by mistake
+        } catch (NoSuchFileException missing) {
+            // Do not chain the exception. It shows the path, and the user may have given the secret key as the path.
             throw new IllegalStateException(what + " does not exist: create it, " + ALLOWED);
         } catch (AccessDeniedException e) {
             throw new IllegalStateException(what + " " + KeyFile.NOT_READABLE, e);

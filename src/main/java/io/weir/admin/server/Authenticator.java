@@ -16,9 +16,8 @@ import java.util.function.Predicate;
 
 /**
  * Decides who may call the API. If no key is configured, only callers on this host are allowed. Binding to a loopback
- * address does not ensure that, because {@code route_localnet} lets other hosts on the LAN reach the address. This
- * class also blocks requests from foreign web pages in the operator's browser, whether they are cross-origin or use DNS
- * rebinding.
+ * address does not ensure that: the sysctl {@code route_localnet} lets other hosts on the LAN reach 127.0.0.1. This
+ * class also blocks cross-origin and DNS rebinding requests from untrusted web pages in the operator's browser.
  */
 final class Authenticator {
 
@@ -82,7 +81,7 @@ final class Authenticator {
                 .orElseThrow(() -> unauthorized(
                         Reason.NO_KEY, caller, "send a key: X-API-Key: KEY, or Authorization: Bearer KEY"));
         Grant grant = guesses.grant(caller.address(), key, keys, System.nanoTime())
-                // Callers on this host are only slowed down, so that a local user cannot lock out the operator.
+                // Local callers with wrong keys are only slowed down, so a local user cannot lock out the operator.
                 .or(() -> Optional.of(caller.address()).filter(isOwn).map(_ -> guesses.grantThrottled(key, keys)))
                 .orElseThrow(() -> {
                     refused.add(Reason.TOO_MANY_WRONG_KEYS, caller.address());

@@ -26,8 +26,8 @@ final class KeyGuesses {
     private static final int PER_SECOND = 1;
 
     /**
-     * The number of caller addresses that are tracked; the least recent one is evicted. A larger table would not help
-     * against an attacker who can use even more addresses.
+     * The number of caller addresses that are tracked. When the table is full, the least recently seen is evicted. An
+     * attacker with more addresses can evade the limit, but that is true for any table size.
      */
     private static final int ADDRESSES = 4096;
 
@@ -78,7 +78,7 @@ final class KeyGuesses {
 
     /**
      * @param now the time in nanoseconds
-     * @return the key's rights; empty if the caller must wait
+     * @return the rights that the API key grants; empty if the caller is locked out after too many wrong keys
      */
     synchronized Optional<Grant> grant(IpAddress caller, String key, ApiKeys keys, long now) {
         IpAddress network = network(caller);

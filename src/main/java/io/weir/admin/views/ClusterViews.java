@@ -20,7 +20,7 @@ public final class ClusterViews {
     private ClusterViews() {}
 
     /**
-     * @param status {@code running}, {@code disabled}, or {@code stood-back} if another member has the same name
+     * @param status {@code running}, {@code disabled}, or {@code stood-back} (not joined: its name is already in use)
      * @param nodeId this node's id. Without a cluster, this field, nodeName, boot and address are null.
      * @param nodeName this node's display name
      * @param nodeNames the display name of each node, by id
@@ -31,8 +31,8 @@ public final class ClusterViews {
      * @param seeds the peers that this node contacts to join the cluster
      * @param insecure whether the node runs without keys on an address that other hosts can reach
      * @param keys the number of keys in the keyring
-     * @param behind what this node must still receive before it is ready; null once it has been in sync
-     * @param trouble why the node is not a member, or which seeds do not answer while it is alone; otherwise null
+     * @param behind the data that this node still needs from peers to be ready; null after the first complete sync
+     * @param trouble why the node is not a member or, if it is alone, which seeds do not answer; otherwise null
      * @param facts counters for the exchange of health, circuit and drain states
      * @param sync the state of connection replication
      * @param refused refused peer connections and frames, by reason
@@ -86,7 +86,7 @@ public final class ClusterViews {
             long otherVersion) {}
 
     /**
-     * @param name the node's id or, if the id is generated, its host name; duplicate host names are followed by the id
+     * @param name the node's configured id, or else its host name. If a host name is not unique, the id is appended
      * @param state {@code alive}, {@code suspected}, {@code dead} or {@code left}
      * @param self whether the listed node is the node that answers the request
      * @param boot an id that changes with each start

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
  * @param detail human-readable details; may be empty
  * @param route the server name or source of the changed route; null for other kinds
  * @param nodeName the display name of the node that a {@code cluster} event is about; otherwise null
- * @param nodeDetail the {@code detail} of a {@code cluster} event without the node's id; null if nothing is left
+ * @param nodeDetail the {@code detail} of a {@code cluster} event with the node's id removed; null if that is empty
  */
 public record EventView(
         String kind,
@@ -54,8 +54,8 @@ public record EventView(
             List.of("health", "circuit", "drain", "vip", "cluster", ROUTES, "weights");
 
     /**
-     * The kinds of events that are kept for clients that connect later. Weight events are left out, because they follow
-     * from the other events and can occur every second.
+     * The kinds of events that are stored for clients that connect later. Weight events are not stored: they can occur
+     * every second, and they are only consequences of the other events.
      */
     public static final List<String> REMEMBERED = List.of("health", "circuit", "drain", "vip", "cluster", ROUTES);
 

@@ -52,9 +52,8 @@ public final class TargetViews {
      * @param checkedHere whether this node checks the target
      * @param checkedBy the ids of the nodes that check the target instead of this node
      * @param checkedByNames the display names of those nodes
-     * @param reason a human-readable reason for the effective weight; the following fields are its machine-readable
-     *     form
-     * @param cause why the target is excluded, or would be if not all targets had failed; otherwise null
+     * @param reason a human-readable reason for the effective weight. Later fields are its machine-readable form
+     * @param cause why the target is out of use, or null. Also set if it is in use only because all targets failed
      * @param openConnections the connections that count against the target's limit; null without a limit
      */
     public record TargetHealthView(
@@ -123,8 +122,8 @@ public final class TargetViews {
     /**
      * The state of a target's circuit breaker.
      *
-     * @param errorRate the error rate from 0 to 1: of recent connections while closed, of trial connections while
-     *     half-open
+     * @param errorRate the share of failed connections, from 0 to 1. A closed circuit measures recent connections, and
+     *     a half-open circuit measures its trial connections
      * @param why the reason why the circuit opened; empty while it is closed
      * @param sinceMs the time since the circuit opened; null while it is closed
      * @param held whether the operator opened the circuit, which then stays open until the operator closes it

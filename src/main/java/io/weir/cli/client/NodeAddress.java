@@ -31,7 +31,7 @@ import javax.net.ssl.SSLContext;
  * @param trust the certificates to trust; empty for Java's default trust store
  * @param pinPath the node's pin path, if a configuration file is known
  * @param whyDisabled an error message if the configuration file disables the admin API
- * @param isExplicit whether the user gave a URL, which rules out a fallback to the pinned data path
+ * @param isExplicit whether the user gave a URL; if so, commands do not fall back to reading the pinned BPF maps
  */
 public record NodeAddress(
         URI url,
@@ -73,9 +73,9 @@ public record NodeAddress(
     }
 
     /**
-     * Finds the node that uses a configuration file. Errors in the file only cause a warning, because the node is still
-     * running and operators need to reach it. A missing file is an error, unless a node was started with that path.
-     * This keeps a mistyped path from selecting another node.
+     * Finds the node that uses a configuration file. Errors in the file only cause a warning, because operators must
+     * still be able to reach the running node. A missing file is an error, so that a mistyped path cannot select
+     * another node. It is tolerated if the user gave a URL, or if a node was started with that path.
      */
     public static Optional<NodeLocation> locate(
             Path file, boolean isExplicit, CommandServices services, Consumer<String> note) {
@@ -139,7 +139,7 @@ public record NodeAddress(
         String what = "the key file " + KeyFile.name(file);
         try {
             return key(Files.readAllBytes(file), what);
-        } catch (NoSuchFileException missing) { // omit the cause: its file name may be a key given by mistake
+        } catch (NoSuchFileException missing) { // omit the cause: the user may have passed the key as the path
             throw CommandFailure.usage(what + " cannot be read: it does not exist; name another one");
         } catch (IOException unreadable) {
             throw new CommandFailure(

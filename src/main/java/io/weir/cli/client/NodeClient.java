@@ -36,8 +36,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
- * Calls the admin API of a node. Every method throws {@link CommandFailure} if the request fails. It uses {@link
- * HttpURLConnection}, because Java's newer HTTP client would make each command a third slower.
+ * Calls the admin API of a node. Every method throws {@link CommandFailure} if the request fails. This class uses
+ * {@link HttpURLConnection}, because Java's newer HTTP client would make each command a third slower.
  */
 public final class NodeClient {
 
@@ -131,8 +131,8 @@ public final class NodeClient {
     }
 
     /**
-     * Sends a POST, and returns empty if the node reports that the change was already made. The error code in the body
-     * identifies this case. The HTTP status does not, because other errors, such as a full table, have the same status.
+     * Sends a POST. Returns empty if the node reports that the change was already made. This case is detected by the
+     * error code in the body, because its HTTP status is also used for other errors, such as a full table.
      */
     public Optional<JsonNode> postUnlessDone(String path, Map<String, ?> body) {
         return unless("not-now", send("POST", API + path, Optional.of(body)));

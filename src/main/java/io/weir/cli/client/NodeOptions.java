@@ -75,7 +75,7 @@ public final class NodeOptions {
         return Optional.ofNullable(config);
     }
 
-    /** Uses the positional argument as the node's configuration file. Throws if -c names a different file. */
+    /** Takes the configuration file from a positional argument. Throws if the option -c names a different file. */
     void config(FileArgument argument) {
         config = argument.or(config).orElse(null);
     }

@@ -32,7 +32,7 @@ public final class NodeOrPins {
     /** Whether -c names a configuration file to validate, rather than the file of the running node. */
     private boolean checksFile;
 
-    /** Uses the positional argument as the configuration file to check. Throws if -c names a different file. */
+    /** Takes the positional argument as the configuration file to validate. Throws if -c names another file. */
     public void config(FileArgument argument) {
         node.config(argument);
         checksFile = true;

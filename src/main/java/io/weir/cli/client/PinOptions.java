@@ -53,9 +53,9 @@ public final class PinOptions {
     }
 
     /**
-     * Returns the pin path of a configuration file. Fails if the file has errors and the result would be the default
-     * path. One of the errors could be a misspelled {@code :pin-path}, and the default path could belong to another
-     * node.
+     * Returns the pin path that a configuration file sets, or the default path. If the file has errors, this method
+     * fails instead of returning the default. The error could be a misspelled {@code :pin-path}, and the default path
+     * could then belong to another node on this host.
      */
     private static Path pinPath(Path config, CommandServices services, Consumer<String> note) {
         List<String> errors = new ArrayList<>();

@@ -41,7 +41,7 @@ final class TrustedCertificates {
         }
     }
 
-    /** Trusts only the certificate in this file, for any host name. The node's own configuration names the file. */
+    /** Trusts only the certificate in this file, for any host name. The file is the local node's own certificate. */
     static SSLContext only(Path file) {
         try {
             return context(new Pinned(read(file).getFirst()));

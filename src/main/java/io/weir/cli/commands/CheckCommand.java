@@ -57,8 +57,8 @@ final class CheckCommand extends PrintingCommand {
         boolean json = isJson();
         List<String> startErrors = services().stopsService(config, desired);
         if (!json) {
-            // Keep the words "no proxy" in this output. The package's postinst script looks for them, so that it does
-            // not start an unconfigured service on a host that has IP forwarding enabled.
+            // Keep the words "no proxy" in this output. The package's postinst script looks for them, because starting
+            // the service without a proxy would interrupt the traffic of an already attached data path.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             out().println(config + " is valid: "

@@ -121,7 +121,7 @@ public final class Cli {
 
     public String bashCompletion() {
         return AutoComplete.bash("weir", commandLine(false, commands()))
-                .replaceFirst("^#!.*\n", ""); // the script is sourced, not executed
+                .replaceFirst("^#!.*\n", ""); // remove the shebang line, because bash sources this script
     }
 
     private static Map<String, Supplier<Object>> commands() {
@@ -169,9 +169,7 @@ public final class Cli {
         return line;
     }
 
-    /**
-     * Runs the command. If --help or --version is given, picocli ignores unknown commands, so they are rejected here.
-     */
+    /** Runs the command. Rejects unknown commands itself, because picocli ignores them with --help or --version. */
     private static int execute(ParseResult parsed) {
         List<String> unknown = parsed.unmatched().stream()
                 .filter(word -> !CommandFirst.isBuiltIn(word))
@@ -179,7 +177,8 @@ public final class Cli {
         if (!unknown.isEmpty()) {
             throw new UnmatchedArgumentException(parsed.commandSpec().commandLine(), unknown);
         }
-        if (parsed.hasSubcommand() && !asksForHelp(parsed)) { // help text is trusted and has colour codes
+        // Escape control characters in the output. Help text is exempt: it is trusted and needs its colour codes.
+        if (parsed.hasSubcommand() && !asksForHelp(parsed)) {
             CommandLine line = parsed.commandSpec().commandLine();
             line.setOut(ControlCharacters.escaping(line.getOut()));
             line.setErr(ControlCharacters.escaping(line.getErr()));
@@ -251,7 +250,7 @@ public final class Cli {
         throw new WrongValue("'" + text + "' is not a whole number: write digits only, as in 30");
     }
 
-    /** Parses a decimal number. It rejects ambiguous forms that Java's own parser accepts. */
+    /** Parses a plain decimal number. Rejects forms such as 1e3, 1f and NaN, which Java's own parser accepts. */
     private static double parseDecimal(String text) {
         if (text.matches("-?[0-9]{1,9}(\\.[0-9]{1,9})?")) {
             return Double.parseDouble(text);

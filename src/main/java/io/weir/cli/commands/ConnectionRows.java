@@ -32,7 +32,8 @@ final class ConnectionRows {
         boolean wanted = true;
         while (wanted && nextPage.isPresent()) {
             NodeClient.Pending page = nextPage.get();
-            long left = limit - printer.printed() - PAGE_SIZE; // assume a full page, as only the last one is shorter
+            // The current page is not parsed yet. If a next page exists, the current one has PAGE_SIZE rows.
+            long left = limit - printer.printed() - PAGE_SIZE;
             nextPage = page.peek("next")
                     .filter(_ -> left > 0)
                     .map(next -> requestPage(node, query, Optional.of(next), left));

@@ -40,7 +40,7 @@ final class DrainCommand extends NodeCommand {
     /** The polling interval of --wait. The node updates its connection counts at most ten times a second. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-    /** How long --wait keeps polling an unreachable node. The node may be restarting, and the drain then continues. */
+    /** How long --wait keeps polling an unreachable node. The node may be restarting, and drains survive a restart. */
     private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(60);
 
     @Parameters(

@@ -47,9 +47,9 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Reloads through the admin API, and falls back to SIGHUP. The edited file may name an API key or a certificate
-     * that is missing or is still unknown to the node. The API call then fails, but the signal still makes the node
-     * reload. The node either loads the new file or reports the error.
+     * Reloads through the admin API, and falls back to SIGHUP. The CLI takes its API key and certificate from the
+     * edited configuration file, so the API call fails if they are missing or the node does not know them yet. SIGHUP
+     * needs neither. After the signal, the node loads the new file or reports the error.
      */
     private List<Change> reload() {
         try {
@@ -107,17 +107,17 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Warns if the file given with -c differs from the running configuration. That file only locates the node; the node
-     * always reloads the file that it was started with.
+     * Warns if the file given with -c differs from the running configuration. The CLI uses that file only to get the
+     * node's address. The node always reloads the file that it was started with.
      */
     private void noteIfOtherFile(Path file, NodeClient client) {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
-            return; // the file is a pipe, which was already consumed to find the node
+            return; // a pipe can be read only once, and it was already read to get the node's address
         }
         Desired read = services().load(file).desired();
         boolean differs = !read.settings().revisions()
                 && difference(client, read).stream()
-                        .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // set by --stats
+                        .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // --stats overrides it
         if (differs) {
             note("this node does not run " + file + ": it reloaded the file that it was started with");
         }

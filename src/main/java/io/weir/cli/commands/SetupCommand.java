@@ -283,8 +283,8 @@ final class SetupCommand extends Subcommand {
     }
 
     /**
-     * Creates this host's setup from the inviting node's {@code weir setup} options. Returns empty if this host would
-     * be a third VRRP node, because setup can configure keepalived for only two nodes.
+     * Builds this host's setup from the {@code weir setup} options of the node that invited it into the cluster.
+     * Returns empty for a third VRRP node, because setup can configure keepalived for only two nodes.
      */
     private Optional<Setup> setupFromOptions(List<String> options) {
         SetupCommand first = new SetupCommand();

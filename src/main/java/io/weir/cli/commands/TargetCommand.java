@@ -54,7 +54,7 @@ final class TargetCommand extends RevisingCommand {
                 !action.matches(weight == null ? "add|remove" : "add|weight"),
                 "write 'add PROXY TARGET [WEIGHT]', 'remove PROXY TARGET' or 'weight PROXY TARGET WEIGHT'");
         if (ifNeeded && action.equals("remove")) {
-            requireTargets(target.replaceFirst(":any$", "")); // so that a typo is not reported as "already removed"
+            requireTargets(target.replaceFirst(":any$", "")); // else a typo would count as "already removed"
         }
     }
 
@@ -83,8 +83,8 @@ final class TargetCommand extends RevisingCommand {
     }
 
     /**
-     * Fails if the target has a port and the user omitted it. This is a likely mistake, because {@code weir drain}
-     * accepts a bare host. Without this check, the command would wrongly report that the target does not exist.
+     * Fails with a hint if the user gave only a host, but the configured target also has a port. That mistake is
+     * likely, because {@code weir drain} accepts a bare host. The command would otherwise report an unknown target.
      */
     private void requirePort(NodeClient node) {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);

@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * A command that creates a revision from a complete configuration text. It validates the text on all nodes, shows the
- * changes, and asks for confirmation.
+ * A command that replaces the whole configuration with a new version (a revision). It validates the new text on all
+ * nodes, shows the changes, and asks for confirmation.
  */
 abstract class TextCommand extends RevisingCommand {
 
     /**
-     * The prefix of the comment that is appended to a downloaded configuration. The comment names the downloaded
-     * revision. When the edited text is applied, the name reveals concurrent changes.
+     * Starts the comment that records the revision ID in a downloaded configuration. When the edited text is applied,
+     * the node uses the ID to detect whether someone else has changed the configuration since the download.
      */
     private static final String MARK = ";; made from weir revision ";
 
@@ -50,8 +50,8 @@ abstract class TextCommand extends RevisingCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns a revision's text together with its client lists, for a backup. Control characters between EDN tokens are
-     * replaced by spaces. Otherwise they would be printed as escapes, which are valid only inside an EDN string.
+     * Returns a revision's text with its allow and deny lists, for a backup. Replaces control characters between EDN
+     * tokens with spaces. The CLI would print them as Unicode escapes, which EDN accepts only inside strings.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK

@@ -69,7 +69,7 @@ final class TokenOptions {
             if (next < 0 || (next == '\n' && TOKEN.matcher(text).find())) {
                 break;
             }
-            if (next != 0) { // dropping NUL bytes turns a UTF-16 token into ASCII
+            if (next != 0) { // in UTF-16 input, every second byte is NUL; the other bytes are ASCII
                 text.append((char) next);
             }
         }

@@ -155,8 +155,8 @@ final class TraceCommand extends NodeCommand {
     private static String line(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // Direct server return changes only the MAC address, so print the target instead of the unchanged IP addresses.
-        // ICMP errors are an exception: they can have unchanged addresses even when they go to the client.
+        // Unchanged IP addresses mean direct server return, which rewrites only the MAC, so print the target instead.
+        // This does not hold for ICMP errors, which can be forwarded unchanged to the client too.
         if (out.equals(in)
                 && packet.verdict().equals("forwarded")
                 && !packet.in().icmp()) {

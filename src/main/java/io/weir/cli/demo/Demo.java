@@ -238,8 +238,8 @@ public final class Demo implements AutoCloseable {
     }
 
     /**
-     * Handles Ctrl-C: interrupts the thread that runs the demo, and waits until that thread has cleaned up. If another
-     * thread did the cleanup, the demo could still create something afterwards.
+     * Handles Ctrl-C: interrupts the demo's thread, and waits until that thread has cleaned up. The cleanup must run on
+     * the demo's thread, which could otherwise create more resources after they were removed.
      */
     private void interrupt(Thread mainThread) {
         if (removed.getCount() > 0) {

@@ -1,5 +1,5 @@
 /**
- * {@code weir demo}: a client, a load balancer and three servers in their own network namespaces, with checks over real
- * connections. Owns everything named {@code weir-demo}. Needs {@code ip}, {@code nsenter} and the program itself.
+ * {@code weir demo}: runs a client, a load balancer and three servers in separate network namespaces, and checks real
+ * connections. Owns all resources named {@code weir-demo*}. Runs {@code ip}, {@code nsenter} and {@code weir}.
  */
 package io.weir.cli.demo;

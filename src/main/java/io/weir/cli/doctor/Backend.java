@@ -54,7 +54,7 @@ record Backend(Endpoint endpoint, Proxy proxy) {
         return endpoint.zone().or(() -> network.interfaceTo(endpoint.address()));
     }
 
-    /** Reports a backend whose MAC address cannot be resolved. Send a packet to the backend first, to trigger ARP. */
+    /** Reports a backend with an unresolved MAC address. The caller must first send it a packet, to trigger ARP. */
     Optional<Finding> unresolved() {
         try (Neighbours neighbours = new Neighbours()) {
             return neighbours.isUnresolved(endpoint.address().bytes())

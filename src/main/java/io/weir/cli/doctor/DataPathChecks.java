@@ -131,7 +131,7 @@ public final class DataPathChecks {
                         : ""));
     }
 
-    /** @param flows the flow table, which has two entries for each connection */
+    /** @param flows the flow table's usage and capacity. Both count each connection twice */
     static List<Finding> counts(Table flows, Map<Reason, Long> verdicts) {
         List<Finding> findings = new ArrayList<>();
         findings.add(KernelChecks.limit(

@@ -127,7 +127,7 @@ public final class Doctor {
     }
 
     private void host(Desired desired) {
-        // Do not report key files that this unprivileged user cannot read, because the service may be able to.
+        // Skip the key file checks if this user cannot read a key file. The service's user may still be able to.
         boolean hidesKeys = !isPrivileged
                 && ServiceChecks.keyFiles(desired.settings().control())
                         .anyMatch(file -> !Files.isReadable(file) && !Files.notExists(file));

@@ -130,8 +130,7 @@ public final class HostRequirements {
                     } catch (UntrustedFileException untrusted) {
                         found.add(String.valueOf(untrusted.getMessage()));
                     } catch (IOException unreadable) {
-                        // Skip the file. Users must be able to check a configuration even if they cannot read the
-                        // file's directory.
+                        // Report nothing: users must be able to check a configuration without access to this directory.
                     }
                 });
         return found;

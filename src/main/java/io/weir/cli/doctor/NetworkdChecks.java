@@ -32,7 +32,7 @@ record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
     /**
      * Warns if systemd-networkd may remove the address when it restarts.
      *
-     * @param isManagedByKeepalived whether keepalived manages the address, in which case networkd's files must not list it
+     * @param isManagedByKeepalived whether keepalived adds the address; if so, networkd must not add it too
      */
     Optional<Finding> of(IpAddress address, String interfaceName, boolean isManagedByKeepalived) {
         return networkFile(interfaceName)

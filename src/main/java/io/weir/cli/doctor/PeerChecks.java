@@ -82,7 +82,7 @@ public final class PeerChecks {
         };
     }
 
-    /** Checks that this host's firewall accepts connections from peers. An outgoing connection would not test that. */
+    /** Checks that this host's firewall rules admit peers. Connecting to a peer tests only the other direction. */
     public List<Finding> firewall(Network network) {
         Obstacles obstacles = Obstacles.ofThisHost();
         return cluster.seeds().stream()

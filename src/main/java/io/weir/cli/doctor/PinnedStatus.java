@@ -66,8 +66,8 @@ public final class PinnedStatus {
     }
 
     /**
-     * Lists the host settings that block traffic. This check needs the copy of the configuration that a node keeps on
-     * disk. The node removes that copy when it stops cleanly, and the list is then empty.
+     * Lists the host settings that block traffic. The check needs the configuration, which a node saves on disk while
+     * it runs. A clean stop removes that file, so the list is empty after a clean stop.
      */
     private static List<String> obstacles(Path pinPath, Image image) {
         if (!Files.isReadable(ReloadRecord.configuration(ReloadRecord.of(pinPath)))) {
@@ -129,7 +129,7 @@ public final class PinnedStatus {
         return views.stream().filter(view -> view.connections() > 0).toList();
     }
 
-    /** Merges each listener's adjacent blocks of ports into ranges. A range has the key of its first block. */
+    /** Rebuilds each listener's port ranges from the blocks that the data path stores. Keyed by the first block. */
     private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
         Map<ServiceKey, PortRange> ranges = new HashMap<>();
         Map<List<Object>, ServiceKey> last = new HashMap<>();

@@ -126,8 +126,8 @@ final class RouteChecks {
                 + " through another router, or not at all: make "
                 + (vrrp.isUsed() ? "the address that moves with the VIP" : "this host")
                 + " its default gateway; 'ip route get " + clients.getFirst() + "' on the backend shows the route";
-        // Report only a warning if the routing may be intended. A service may have no clients behind routers, and with
-        // ECMP the reply may have gone through a peer node.
+        // A reply that misses this host is only a warning if that may be intended. For example, the service may have no
+        // clients behind routers, or ECMP may have routed the reply through a peer node.
         boolean mayBeIntended = othersComeBack || REMOTE_CLIENTS.containsAll(clients) || (hasPeers && !vrrp.isUsed());
         return mayBeIntended ? warning(text) : problem(text);
     }

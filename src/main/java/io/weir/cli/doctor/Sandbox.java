@@ -175,9 +175,7 @@ final class Sandbox {
         }
     }
 
-    /**
-     * Tests access by running a command as the service's user. Mode bits ignore ACLs, groups and parent directories.
-     */
+    /** Tests access with a command run as the service's user, so that ACLs, groups and parent directories count. */
     private boolean isDenied(String access, Path file) {
         return canSwitchUser
                 && Stream.of(Stream.of(user), words("Group"), words("SupplementaryGroups"))

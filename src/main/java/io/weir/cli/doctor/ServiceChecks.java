@@ -71,8 +71,8 @@ public final class ServiceChecks {
     }
 
     /**
-     * Lists the configured files and ports that the systemd service cannot use, even if the service could start without
-     * them. Returns an empty list if the service is not installed.
+     * Lists the configured files and ports that the systemd service cannot use. This includes problems that do not
+     * prevent startup. Returns an empty list if the service is not installed.
      */
     public List<String> obstacles(Settings settings) {
         if (property("weir", "ExecStart").isEmpty()) {
@@ -84,11 +84,11 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
-        // Skip the notify FIFO if it exists, because keepalived may have created it.
+        // Check keepalived's notify FIFO only if it is missing. An existing one may belong to keepalived.
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
     }
 
-    /** The files that a node writes: the access log, the DNS cache and, if the filter accepts it, keepalived's FIFO. */
+    /** The files that a node writes: the access log, the DNS cache, and keepalived's FIFO if it passes the filter. */
     static Stream<Path> writtenFiles(ControlPlane control, Predicate<Path> fifoFilter) {
         Optional<Path> log =
                 Optional.of(control.accessLog()).filter(AccessLog::enabled).map(AccessLog::path);

@@ -7,8 +7,8 @@ import io.weir.node.host.TcpSegment;
 import java.nio.ByteBuffer;
 
 /**
- * A TCP SYN from a simulated client to a backend. The probe also works for UDP backends, because a closed TCP port
- * replies with an RST.
+ * A TCP SYN from a simulated client, which tests a backend's return route. Any reply will do, so the probe also works
+ * for a UDP backend: its closed TCP port replies with an RST.
  *
  * @param port the client's port, which identifies the reply
  */
@@ -29,8 +29,8 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
     }
 
     /**
-     * Whether the packet is the reply to this probe. Addresses and ports must match exactly: if this host's NAT rewrote
-     * the probe's source, the reply says nothing about the backend's route to the client.
+     * Whether the packet is the reply to this probe. Addresses and ports must match exactly. If this host's NAT changed
+     * the probe's source, the backend replies to that address, and its route to the client remains untested.
      */
     boolean isAnsweredBy(ByteBuffer packet) {
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)

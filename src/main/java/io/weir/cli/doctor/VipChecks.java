@@ -64,7 +64,7 @@ public final class VipChecks {
             if (held.isPresent()) {
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
                         + held.get().interfaceName()));
-                if (fifo().isEmpty()) { // with a notify FIFO, this check runs later, on the VIPs in keepalived.conf
+                if (fifo().isEmpty()) { // with a notify FIFO, a later check covers the VIPs in keepalived.conf
                     networkd.of(vip, held.get().interfaceName(), HeldVips.hasVrrpSocket())
                             .ifPresent(findings::add);
                 }
@@ -129,7 +129,7 @@ public final class VipChecks {
                                 : "enable BFD on the router, and allow UDP port 3784"));
     }
 
-    /** Returns the VIPs for which no host answers ARP or NDP. If no node runs, that is normal, so none is returned. */
+    /** Returns the VIPs for which no host answers ARP or NDP. The check is skipped if Weir is not running. */
     private Set<IpAddress> unanswered() {
         if (PinLock.holder(desired.settings().pinPath()).isEmpty()) {
             return Set.of();

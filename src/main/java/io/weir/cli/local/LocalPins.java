@@ -69,8 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.ofKernel(() -> {
-            // If a node is running, check for held VIPs before taking the lock. The lock's error would tell the
-            // operator to stop the node, but the operator must hand the VIPs over first.
+            // A running node holds the lock, and the lock's error message tells the operator to stop the node. That
+            // advice is wrong while this host still holds VIPs, so report the VIPs first.
             if (!force && PinLock.holder(pinPath).isPresent()) {
                 requireNoVips();
             }

@@ -156,9 +156,9 @@ public final class LocalServices implements CommandServices {
     }
 
     /**
-     * Adds the error that the configuration is too large for the data path, unless there are already other errors.
-     * Those take precedence for two reasons: a starting node reports them first, and the error for too many SNI routes
-     * has a line number.
+     * Adds the error that the configuration is too large for the data path. If there are other errors, only those are
+     * kept, because a starting node would report them first. They can also be more precise: for example, the error for
+     * too many SNI routes has a line number.
      */
     private static Configuration refusedFor(String shortage, Configuration read) {
         return read.refusals().isEmpty()
@@ -245,8 +245,8 @@ public final class LocalServices implements CommandServices {
             if (desired.settings().control().adminApi().enabled()) {
                 AdminServer.requireFiles(desired.settings().control().adminApi());
             }
-            // Load the admin server's classes in the background. Another CPU is idle while the kernel zeroes the BPF
-            // maps.
+            // Starting the node waits for the kernel to zero the BPF maps. Meanwhile, load the admin server's classes
+            // on another CPU.
             CompletableFuture<Void> classes =
                     desired.settings().control().adminApi().enabled()
                             ? CompletableFuture.runAsync(

@@ -25,7 +25,7 @@ public final class BackupNote {
                             "this node is the backup: the traffic is on the other node, so run this command there");
         } catch (CommandFailure failed) {
             if (failed.exitCode() == ExitCode.UNREACHABLE) {
-                throw failed; // rethrow, or the command would wait for the same timeout again on its next request
+                throw failed; // the node is unreachable; fail now, or the next request would time out as well
             }
             return Optional.empty(); // the command's next request will hit the same error and report it
         }

@@ -116,7 +116,7 @@ public final class ConnectionPrinter {
 
     private String table(List<ConnectionView> rows) {
         columns.forEach(column -> column.visible |= rows.stream().anyMatch(column.neededBy));
-        vip.visible = !proxy.visible; // show the VIP if proxy names are unknown, as when reading the BPF maps directly
+        vip.visible = !proxy.visible; // proxy names are unknown when reading BPF maps directly; show the VIP instead
         List<Column> wanted = columns.stream().filter(column -> column.visible).toList();
         List<List<String>> lines = new ArrayList<>();
         if (!wanted.equals(shown)) {

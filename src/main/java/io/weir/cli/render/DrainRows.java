@@ -28,7 +28,7 @@ public final class DrainRows {
         }
     }
 
-    /** Describes the drains' largest count of open connections, and the peers that have not reported a count yet. */
+    /** Describes how many connections remain (the maximum over these drains), and which peers are still counting. */
     public static String remaining(List<DrainView> drains) {
         long remaining =
                 drains.stream().mapToLong(DrainView::currentConnections).max().orElse(0);

@@ -105,7 +105,7 @@ public record NodeStatus(
         node.interfaces().stream()
                 .filter(row -> !node.attachedInterfaces().contains(row.name()))
                 .forEach(row -> out.println("warning: " + row.name() + " is not attached: " + row.why()));
-        // Point out that this node has no peers left. No alert says so if the peers have shut down cleanly.
+        // Warn if this node has no live peers. Peers that shut down cleanly raise no other alert.
         ClusterView peers = ViewReader.read(cluster, ClusterView.class);
         if (peers.clusterSize() == 1 && peers.status().equals("running")) {
             out.println(

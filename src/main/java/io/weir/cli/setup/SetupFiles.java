@@ -70,8 +70,8 @@ public final class SetupFiles {
     /**
      * Creates the files of a host on which Weir replaces another load balancer.
      *
-     * @param fixedAddresses this host's static addresses. Such an address is risky as a VIP, because the peer would
-     *     also add it while the peer is the VRRP master.
+     * @param fixedAddresses this host's static addresses. Using one as a VIP is risky: when the peer becomes VRRP
+     *     master, both hosts would have the address.
      */
     SetupFiles(
             Path etc,
@@ -180,8 +180,8 @@ public final class SetupFiles {
 
     private void findWarnings(CommandServices services, Desired desired) {
         warnings.clear();
-        // Skip the warnings about this host if it joins a cluster. The host will run the cluster's current
-        // configuration, which may differ from the file that it received.
+        // Skip the host checks if this host joins a cluster. It will then run the cluster's current configuration,
+        // which may differ from the file that is checked here.
         if (replacedProgram.isPresent() && keys.isEmpty()) {
             services.risksOnHost(desired).forEach(risk -> warnings.add("warning: " + risk));
         }

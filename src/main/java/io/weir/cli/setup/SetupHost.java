@@ -67,8 +67,8 @@ public final class SetupHost implements Network {
     }
 
     /**
-     * Whether the directory is /etc/bird and belongs to the user bird, as on Debian. This is the only directory of
-     * another user that Weir writes to.
+     * Whether this is BIRD's configuration directory: named bird and owned by the user bird, like Debian's /etc/bird.
+     * Weir writes to no other directory that belongs to another user.
      */
     private static boolean isBirdDirectory(Path directory) throws IOException {
         return directory.endsWith("bird")
@@ -105,7 +105,7 @@ public final class SetupHost implements Network {
         return String.valueOf(file.getFileName());
     }
 
-    /** Backs up a file with the same owner and mode, because it may hold a password. Never overwrites a backup. */
+    /** Backs up a file, never overwriting a backup. The copy keeps the owner and mode, as it may hold a password. */
     private static void keepCopy(Path file) throws IOException {
         Path copy = copyPath(file);
         if (!Files.exists(copy)) {

@@ -130,7 +130,7 @@ public final class SetupQuestions {
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, refusal.lines());
             }
-            // Several answers may have caused the error. Each time it recurs, ask for the next one of them.
+            // Any of the suspects may be the wrong answer. If the same error recurs, prompt for the next suspect.
             repeats = refusal.equals(last) ? repeats + 1 : 0;
             last = refusal;
             refusal.lines().forEach(out::println);
@@ -174,8 +174,8 @@ public final class SetupQuestions {
     }
 
     /**
-     * Whether to prompt the user to correct this value after an error. The interface is normally derived from the
-     * host's addresses, so the user is prompted for it only after an error.
+     * Whether the user may be prompted for this value after an error. That applies to values that the user entered at a
+     * prompt. It also applies to the interface, which is normally derived from the host's addresses without a prompt.
      */
     private boolean mayCorrect(Part part) {
         return answers.containsKey(part) || (part == Part.INTERFACE && isUnset(part) && !answers.isEmpty());
@@ -210,7 +210,7 @@ public final class SetupQuestions {
         }
     }
 
-    /** Creates the error for the end of input. If the user gave no answer at all, it names a missing option. */
+    /** Creates the error for an early end of input. If nothing was answered, the error names a missing option. */
     private CommandFailure unanswered(Question question) {
         Question missing = question.defaults().isEmpty() ? question : Question.of(Part.TARGETS);
         return new CommandFailure(
@@ -267,7 +267,7 @@ public final class SetupQuestions {
                 .map(SetupQuestions::address);
     }
 
-    /** Parses an address. Users may paste a prefix length from {@code ip address}, so that gets its own error. */
+    /** Parses an address. One with a prefix length, as pasted from {@code ip address}, gets a specific error. */
     private static IpAddress address(String word) {
         if (word.matches(".+/[0-9]+")) {
             throw new IllegalArgumentException("'" + word + "' has a prefix length: write the address alone, "

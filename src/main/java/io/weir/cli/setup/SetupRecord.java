@@ -14,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What {@code weir setup} has changed on this host since the last {@code --undo}. Only a file's first change is kept, so repeated setups
- * are undone together.
+ * Records what {@code weir setup} has changed on this host since the last {@code --undo}. Only a file's first change is
+ * recorded, so one undo reverts several setups.
  *
  * <pre>
  * weir-setup 1
@@ -28,7 +28,7 @@ final class SetupRecord {
 
     private static final String HEADER = "weir-setup 1";
 
-    /** The only files that the record may name. The list is fixed because {@code weir setup --undo} runs as root. */
+    /** The only files that the record may name. Undo runs as root, so a forged record must not reach other files. */
     private static final String FILES =
             "(weir/weir\\.edn|weir/keyring|weir/addresses|keepalived/keepalived\\.conf|bird/bird\\.conf)";
 

@@ -137,8 +137,8 @@ public final class SetupUndo {
     }
 
     /**
-     * Restores a file by renaming its backup. A rename keeps the owner and permissions. It also does not follow
-     * symlinks, which BIRD's user could have placed in BIRD's directory.
+     * Restores a file by renaming its backup. A rename keeps the owner and permissions. Unlike a write, it does not
+     * follow symlinks, which the unprivileged user of the BIRD daemon could have planted in BIRD's directory.
      */
     private static void restore(Path file, Optional<Path> copy) {
         try {

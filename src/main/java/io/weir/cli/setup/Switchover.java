@@ -52,7 +52,7 @@ public final class Switchover {
         return new Import.Host(services.network().hostName(), services::environment, services::errors);
     }
 
-    /** Creates the files from the imported configuration of the old load balancer. The host may have a peer. */
+    /** Creates Weir's files from the old load balancer's configuration. With a peer, they also set up a cluster. */
     public SetupFiles files(Optional<IpAddress> peer, boolean isShared) {
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("dns-cache-path", "\"/var/lib/weir/dns\"");
@@ -76,8 +76,8 @@ public final class Switchover {
     }
 
     /**
-     * Returns this host's static addresses. It leaves out keepalived's VIPs, and also this node's cluster address,
-     * because the {@code weir-vips} script never moves that address.
+     * Returns this host's addresses that are risky as VIPs, because the {@code weir-vips} script would add them on the
+     * peer too. Omits keepalived's VIPs, and this node's cluster address, which the script never adds.
      */
     private List<IpAddress> fixedAddresses(IpAddress peer) {
         List<IpAddress> moving = vrrp.map(VrrpFile::addresses).orElse(List.of());

@@ -67,7 +67,7 @@ final class CheckAssignment {
         return Buckets.fingerprint(text, text.length);
     }
 
-    /** Returns a hash of the health check configuration. Only nodes with the same hash divide their checks. */
+    /** Returns a hash of the health check configuration. Nodes split the checks only if their hashes are equal. */
     long fingerprint() {
         return fingerprint;
     }
@@ -85,7 +85,7 @@ final class CheckAssignment {
         peers.remove(peer);
     }
 
-    /** Recomputes which nodes check each target. Returns whether the result of {@link #elsewhere} has changed. */
+    /** Recomputes which nodes check each target. Returns whether the checks left to peers have changed. */
     boolean reassign() {
         Map<ProxyTarget, Set<NodeId>> before = elsewhere;
         Set<NodeId> nodes = nodes();

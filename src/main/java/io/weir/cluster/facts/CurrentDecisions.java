@@ -22,7 +22,7 @@ final class CurrentDecisions {
 
     private CurrentDecisions() {}
 
-    /** Lists this node's decisions of the given kinds. Omits drains and open circuits if the peers know of them. */
+    /** Lists this node's decisions of the given kinds, except drains and open circuits that are already shared. */
     static List<Decision> unreported(Conditions conditions, Set<SharedFact.Kind> kinds, FactStore store) {
         return of(conditions).stream()
                 .filter(decision -> kinds.contains(decision.kind()))
@@ -61,8 +61,8 @@ final class CurrentDecisions {
     }
 
     /**
-     * Converts the operator's drains, open circuits and health overrides to the form that is shared with peers. They
-     * get the oldest possible timestamp, so that they cannot override a later cancellation on a peer.
+     * Converts the operator's drains, open circuits and health overrides to the form that is shared with peers. The
+     * latest timestamp wins, so they get the oldest possible one: a cancellation on a peer must override them.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime first = new HybridTime(0, 0, self);

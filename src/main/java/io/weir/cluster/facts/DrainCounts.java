@@ -42,7 +42,7 @@ final class DrainCounts {
         }
     }
 
-    /** Records this node's connection count for a target. Returns the message to send, if the target is drained. */
+    /** Records this node's connection count for a target. If it is drained, returns the count to send to peers. */
     Optional<Count> own(ProxyTarget target, long connections) {
         return Optional.ofNullable(targets.get(target)).map(counts -> {
             counts.own = Optional.of(connections);

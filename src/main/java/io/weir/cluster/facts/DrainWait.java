@@ -61,7 +61,10 @@ public final class DrainWait {
         reportParticipants();
     }
 
-    /** Makes drains wait for a dead peer for at least two counting intervals, so that its flows are recounted. */
+    /**
+     * Sets how often the connections of a draining target are counted. A drain waits at least two intervals for a dead
+     * peer, so that the nodes that take over the peer's flows have time to count them.
+     */
     public void drainCountInterval(Duration interval) {
         holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());
     }
@@ -71,7 +74,7 @@ public final class DrainWait {
         isHeld = held;
     }
 
-    /** Restores drains after a restart. The drains wait for each former peer until it joins or a timeout expires. */
+    /** Restores drains after a restart. They wait for each of {@code peers} until it rejoins or a timeout expires. */
     void restore(Set<NodeId> peers, Conditions conditions, long now) {
         participants = peers;
         if (isShared) {
@@ -101,7 +104,7 @@ public final class DrainWait {
         gone(id, now + holdMs);
     }
 
-    /** Handles a peer's clean shutdown. Drains wait longer than after a crash, as its flows are taken over later. */
+    /** Handles a peer's clean shutdown. Its flows are taken over later than after a crash, so drains wait longer. */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);
     }
@@ -128,7 +131,7 @@ public final class DrainWait {
         drainCounts.forget(id).forEach(this::reportDrainCounts);
     }
 
-    /** Tracks a target's current drain. If the target is not configured here, reports zero connections to peers. */
+    /** Tracks a target's drain. If this node does not have the target, tells the peers that it has no connections. */
     void follow(ProxyTarget target, Drain drain, boolean isConfigured) {
         drainCounts.follow(target, drain);
         if (!isConfigured) {

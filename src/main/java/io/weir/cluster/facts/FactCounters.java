@@ -4,7 +4,7 @@ import io.weir.flow.Frames;
 import io.weir.policy.FactCounts;
 import java.util.function.Consumer;
 
-/** Keeps statistics about the exchange of target state. Frames are parsed here, so that malformed ones are counted. */
+/** Counts the target state updates exchanged with peers. Also parses their frames, to count malformed ones. */
 final class FactCounters {
 
     long said;

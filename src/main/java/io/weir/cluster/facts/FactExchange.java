@@ -45,7 +45,7 @@ public final class FactExchange {
     private final FactCounters counters = new FactCounters();
     private long nextExchange;
 
-    /** When to resend this node's failed health checks, after sharing of health results was enabled again. */
+    /** When to resend this node's failed health checks to peers. Set when health sharing is switched back on. */
     private long repeatFailuresAt = Long.MAX_VALUE;
 
     /** @param interval the time between two periodic synchronizations with a peer */
@@ -138,10 +138,10 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !put(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // the engine's queue may have older overrides, which must be replaced
+        learned(facts); // the engine may still have older overrides queued, so send it the new ones last
     }
 
-    /** Stores a target's state. Returns false if the store has no space for another unconfigured target. */
+    /** Stores a target's state. Returns false if the target is not configured here and the store is full. */
     private boolean put(FactKey key, SharedFact fact, ClockReading clock) {
         return counters.count(store.put(key, fact, 0, clock.now())) != FactStore.Outcome.NO_ROOM;
     }
@@ -179,9 +179,9 @@ public final class FactExchange {
     }
 
     /**
-     * Changes which kinds of target state (health, circuits, drains) are shared. If a kind is disabled, the peers'
-     * state of that kind no longer applies here. If a kind is enabled, this node sends its own state and applies the
-     * peers'.
+     * Sets which kinds of target state (health, circuits, drains) are shared. Disabling a kind makes this node ignore
+     * the peers' state of that kind. Enabling a kind makes this node send its own state, and apply the state of the
+     * peers.
      *
      * @param own supplies this node's target state; called after sharing has started, so that no change is missed
      */
@@ -222,7 +222,7 @@ public final class FactExchange {
         reportHealthy(clock);
     }
 
-    /** Whether to send healthy results to peers. Peers need them if not every node checks every target. */
+    /** Whether to send passed checks to peers too. Peers need them when the nodes divide the checks among them. */
     private boolean reportsHealthy() {
         return trust.isShared() && peers.isReady();
     }
@@ -246,7 +246,7 @@ public final class FactExchange {
         gone(id);
     }
 
-    /** Removes a peer that shut down cleanly. Its connections are taken over only if it does not return soon. */
+    /** Removes a peer that shut down cleanly. Other nodes take over its connections unless it comes back soon. */
     public void left(NodeId id, ClockReading clock) {
         drains.left(id, clock.now());
         gone(id);
@@ -271,7 +271,7 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // Resend failed checks. The peers overruled them until they learned that this node shares its results.
+            // Resend this node's failed checks. Peers ignored them while they did not know that sharing was on again.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }
@@ -300,7 +300,7 @@ public final class FactExchange {
         });
     }
 
-    /** Handles a frame, and returns false if it is malformed. A non-member is ignored, because it will retry. */
+    /** Handles a frame. Returns false if it is malformed. Ignores a sender that is not a member yet; it will retry. */
     public boolean received(NodeId from, byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (peers.isUp(from)) {

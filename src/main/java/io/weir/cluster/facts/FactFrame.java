@@ -10,6 +10,7 @@ import java.util.stream.Collectors;
 
 /**
  * The messages with which two nodes synchronize their facts (the health, circuit and drain state of targets).
+ * Facts are grouped into buckets. A digest has one hash per bucket, so that only differing buckets need to be sent.
  *
  * <pre>
  * requesting node                   responding node
@@ -18,7 +19,7 @@ import java.util.stream.Collectors;
  * FACTS                         →
  * </pre>
  *
- * FACTS are also sent as gossip.
+ * Nodes also send FACTS without a request, as gossip.
  */
 sealed interface FactFrame {
 
@@ -29,20 +30,20 @@ sealed interface FactFrame {
     }
 
     /**
-     * A target's shared state and its age. The state expires when no node has the target configured any more.
+     * A fact (a target's shared state) and its age. A fact expires after its target is removed from all nodes.
      *
-     * @param ageMs the time since the target was last known to be configured on any node; 0 if the sender has it
+     * @param ageMs the time since any node was last known to have the target configured; 0 if the sender has it now
      */
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 
     /**
      * Starts a synchronization of facts, which are the shared health, circuit and drain states of targets.
      *
-     * @param buckets the hashes of the sender's facts
+     * @param buckets one hash for each bucket of the sender's facts
      * @param kinds the kinds of facts that the sender shares
      * @param checks a hash of the sender's health check configuration, or 0 if the sender runs all checks itself
-     * @param unconfirmed the facts that will expire because the sender does not have their targets configured. A
-     *     receiver that has such a target renews the fact by sending it back with age 0
+     * @param unconfirmed facts about targets that are not in the sender's configuration. These facts will expire,
+     *     unless a receiver has the target configured and renews the fact by sending it back with age 0
      */
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checks, List<FactKey> unconfirmed)
             implements FactFrame {
@@ -63,7 +64,7 @@ sealed interface FactFrame {
     /**
      * Ends the response to a {@link Digest}.
      *
-     * @param checks a copy of {@link Digest#checks}, which tells the requester whether the response is outdated
+     * @param checks echoes {@link Digest#checks}, so the requester can tell if its checks have changed since it asked
      */
     record Done(long checks) implements FactFrame {}
 

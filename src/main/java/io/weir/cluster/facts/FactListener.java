@@ -11,21 +11,21 @@ import java.util.Set;
 /** Receives the target state that {@link FactExchange} has synchronized with the peers. No method may block. */
 public interface FactListener {
 
-    /** Reports the cluster's current state of configured targets. The same state may be reported repeatedly. */
+    /** Reports the shared state of configured targets, such as their health. The same report may arrive again. */
     void learned(Map<FactKey, SharedFact> facts);
 
-    /** Reports the peers whose connections must end before a drain is complete. */
+    /** Reports the peers whose connections to a draining target must end before the target counts as drained. */
     void participants(Set<NodeId> peers);
 
-    /** Reports the peers' remaining connections for one drain of a target. */
+    /** Reports each peer's open connections to a draining target. The timestamp {@code drain} identifies the drain. */
     void drainCounts(ProxyTarget target, HybridTime drain, Map<NodeId, Long> connections);
 
-    /** Requests new health checks of these targets. A peer reported them as failed, but no longer checks them. */
+    /** Asks this node to check these targets again, because the peers' reports on their health are no longer valid. */
     void recheck(Set<ProxyTarget> targets);
 
-    /** Reports that sharing of these kinds of target state was disabled, so the peers' reports no longer apply. */
+    /** Reports that the nodes no longer share these kinds of target state. Earlier reports of these kinds are void. */
     void unshared(Set<Kind> kinds);
 
-    /** Maps each target that this node need not check to the peers that check it. Replaces the previous map. */
+    /** Reports the targets whose health checks are left to peers, with those peers. Replaces the previous report. */
     void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets);
 }

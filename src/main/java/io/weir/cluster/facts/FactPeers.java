@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  */
 final class FactPeers {
 
-    /** If a starting node finds no peer within this time, it reports that it is ready anyway. */
+    /** A starting node that finds no peer reports itself as ready after this time. */
     private static final long ALONE_MS = 3_000;
 
     private static final class Peer {
@@ -70,9 +70,9 @@ final class FactPeers {
     }
 
     /**
-     * Records that a peer has answered a synchronization request, and has sent all target state that this node lacked.
+     * Records that a peer has answered a synchronization request. The peer has sent all state that this node lacked.
      *
-     * @param isInformed whether that request carried this node's current health check configuration
+     * @param isInformed whether the request told the peer this node's current health check configuration
      */
     void answered(NodeId id, boolean isInformed) {
         Optional.ofNullable(peers.get(id)).ifPresent(peer -> {

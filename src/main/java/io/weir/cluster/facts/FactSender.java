@@ -23,7 +23,7 @@ record FactSender(
     /** Maximum size of a gossip frame, kept small because gossip is repeated to many nodes. */
     private static final int GOSSIP_BYTES = 8_000;
 
-    /** Above this number of peers, changes are only gossiped, because sending them to each peer costs too much. */
+    /** With more peers than this, changes spread only by gossip. Sending them directly to each peer costs too much. */
     private static final int DIRECT_SEND_LIMIT = 16;
 
     /** The retry interval for a synchronization request that a peer has not answered. */

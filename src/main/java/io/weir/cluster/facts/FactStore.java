@@ -15,11 +15,12 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Stores the facts (the shared health, circuit and drain state of targets) that this node knows. Facts about configured
- * targets never expire. Other facts are kept for a while, because configurations differ during a rollout.
+ * Stores facts: the health, circuit breaker and drain state of targets, which the nodes share. A fact never expires
+ * while its target is configured on this node. Other facts are kept for a while, because a peer may have a newer or
+ * older configuration.
  *
- * <p>A fact's age is the time since its target was last known to be configured on any node. A fact older than {@link
- * #staleMs} is no longer sent, so it cannot return to a node that has deleted it. At twice that age, it is deleted.
+ * <p>A fact's age is the time since any node was last known to have its target configured. At the age {@link #staleMs},
+ * nodes stop sending the fact. They delete it only at twice that age, so that no peer sends a deleted fact back.
  */
 final class FactStore {
 
@@ -107,7 +108,7 @@ final class FactStore {
         return isNew ? Outcome.CHANGED : Outcome.KNOWN;
     }
 
-    /** Sets the configured targets, and returns the entries that were already stored for the added targets. */
+    /** Replaces the set of configured targets. Returns the stored facts about the targets that are new in the set. */
     Map<FactKey, SharedFact> configured(Set<ProxyTarget> targets, long now) {
         Set<ProxyTarget> before = configured;
         configured = Set.copyOf(targets);

@@ -28,12 +28,12 @@ import java.util.function.Predicate;
  */
 final class FactWriter {
 
-    /** The default frame version. Version 1 had no hash of the health checks and no operator-set health. */
+    /** The default frame version. It adds the health check hash and operator-set health to version 1. */
     static final int BASE_VERSION = 2;
 
     /**
-     * The version of frames that contain health overrides or RESULTS. All other frames keep version 2, so that older
-     * nodes can still read them and drop only the frames that they do not understand.
+     * The version of frames that contain health overrides or health check results. Older nodes drop these frames. All
+     * other frames keep version 2, so that older nodes can still read them.
      */
     static final int EXTENDED_VERSION = 3;
 
@@ -50,7 +50,7 @@ final class FactWriter {
     /** Maximum length of an error or reason in bytes. Longer texts are truncated. */
     static final int MAX_TEXT_BYTES = 240;
 
-    /** An upper bound for the bytes of a list element: 64-byte names, an address with zone, two times and a text. */
+    /** The maximum size of a list element in bytes. It fits 64-byte names, an address, two timestamps and a text. */
     private static final int MAX_MEMBER_BYTES = 800;
 
     private static final int HEAD = 4;

@@ -12,9 +12,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Finds targets whose health checks give different results on different nodes. The cluster stores one health value per
- * target, so only a node whose own result contradicts that value can notice a conflict. Such a node sends its result to
- * the peers every second, and the peers forget it when the messages stop. Conflicts do not affect weights.
+ * Finds targets whose health checks give different results on different nodes. The cluster shares one health value per
+ * target. A node whose own result contradicts that value sends the result to its peers every second. The peers forget
+ * the result when these messages stop. Conflicts do not affect weights.
  */
 final class HealthConflicts {
 
@@ -31,7 +31,7 @@ final class HealthConflicts {
     private final HealthTrust trust;
     private final Map<NodeId, PeerReport> reports = new TreeMap<>();
 
-    /** For each target, the time at which this node's check result began to contradict the cluster's health value. */
+    /** For each target, the time since which this node's check result has contradicted the cluster's shared result. */
     private Map<ProxyTarget, Long> since = Map.of();
 
     private List<Decision.Checked> own = List.of();
@@ -43,7 +43,7 @@ final class HealthConflicts {
         this.trust = trust;
     }
 
-    /** Returns a frame for all peers with this node's conflicting check results, if any. Does so once a second. */
+    /** At most once a second, returns a message for the peers that lists this node's conflicting check results. */
     Optional<byte[]> tick(long now) {
         if (now < nextAt) {
             return Optional.empty();

@@ -84,7 +84,7 @@ final class HealthTrust {
         recheckAllUntrusted();
     }
 
-    /** Stops sharing health results. Cancels the peers' health overrides, and rechecks every reported target. */
+    /** Stops sharing health results. Cancels the overrides set on peers, and rechecks all targets with a report. */
     void stopSharing(NodeId self) {
         local.clear();
         Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
@@ -114,20 +114,20 @@ final class HealthTrust {
         }
     }
 
-    /** Whether a decision may be sent to peers. Check results of targets assigned to other nodes are not sent. */
+    /** Whether a decision may be sent to peers. A check result is withheld if other nodes check that target. */
     boolean mayShare(Decision decision) {
         return !(decision instanceof Decision.Checked && assignment.elsewhere().containsKey(decision.target()));
     }
 
     /**
-     * Returns how much later than a peer this node may see a target recover, because the nodes run their health checks
-     * at different moments.
+     * Returns the longest time, in milliseconds, by which this node can lag behind a peer in seeing a target recover.
+     * The lag arises because the nodes run their health checks at different moments.
      */
     long recoveryMs(ProxyTarget target) {
         return assignment
                 .check(target)
                 .map(check -> check.interval()
-                        // Checks never overlap, so one check can take several intervals if its timeout is long.
+                        // A check that runs until its timeout can span several intervals, and delays the next check.
                         .multipliedBy(Math.ceilDiv(
                                 check.timeout().toMillis(),
                                 Math.max(1, check.interval().toMillis())))
@@ -137,7 +137,7 @@ final class HealthTrust {
                 .orElse(0L);
     }
 
-    /** Whether a health report is trusted. Only a node that sees the health change may replace a trusted report. */
+    /** Whether a health report is trusted. A trusted report stands until a node sees the target's health change. */
     boolean isTrusted(SharedFact.Health fact, ProxyTarget target) {
         return fact.byHand()
                 || peers.isUp(fact.node())
@@ -146,8 +146,8 @@ final class HealthTrust {
     }
 
     /**
-     * Handles changed health reports. If a peer reports a target as failed, this node discards its own healthy result,
-     * because the engine will have the target checked again.
+     * Handles changed health reports. If a peer reports a target as failed, this node discards its own earlier
+     * "healthy" result, so that only a fresh check can overrule the peer. The engine requests that check.
      */
     void changed(Map<FactKey, SharedFact> facts) {
         recheckUntrusted(facts);

@@ -57,7 +57,7 @@ final class LocalDecisions {
      * Converts a decision about a target to the form that is sent to peers. Returns empty if it changes nothing.
      *
      * @param current the target's current state in the cluster
-     * @param reportsHealthy whether to report a healthy target if no node has reported its health yet
+     * @param reportsHealthy whether to send a successful check result if the cluster has no report on the target yet
      */
     Optional<SharedFact> toFact(
             Decision decision,
@@ -90,9 +90,9 @@ final class LocalDecisions {
     }
 
     /**
-     * Whether a check result should be sent to peers. A failure is sent unless this node has already reported it. A
-     * healthy result is sent only to replace a reported failure, and only if the report is no longer trusted or this
-     * node saw the target recover. This keeps the first check of a starting node from overruling a live peer.
+     * Whether to send a check result to peers. A failure is sent unless this node has already reported it. A success is
+     * sent only to replace a reported failure. In addition, that report must be no longer trusted, or this node must
+     * have seen the target recover. So the first check of a starting node cannot overrule a live peer.
      */
     private boolean isWorthSharing(
             Decision.Checked checked,
@@ -112,8 +112,8 @@ final class LocalDecisions {
     }
 
     /**
-     * Creates the cluster's first "healthy" report for a target. The report is marked as tentative, so that any node
-     * whose check has failed at the same moment can override it.
+     * Creates the cluster's first "healthy" report for a target. Another node's check of that target may have failed at
+     * the same moment. The report is therefore marked as tentative, which lets that node override it.
      */
     private Health healthy(long wall) {
         clock = clock.ticked(wall);
@@ -142,13 +142,13 @@ final class LocalDecisions {
         return ownChecks.values().stream();
     }
 
-    /** Converts a health override to the form that is sent to peers. Its timestamp is later than the old value's. */
+    /** Converts an operator's health override to an update for peers, timestamped later than {@code current}. */
     SharedFact stampForced(Optional<Boolean> healthy, Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
         return new SharedFact.Forced(healthy, clock.after(current.map(SharedFact::at)));
     }
 
-    /** Converts a decision to the form that is sent to peers. Its timestamp is later than the old value's. */
+    /** Converts a decision about a target to an update for peers, timestamped later than {@code current}. */
     SharedFact stamp(Decision decision, Optional<SharedFact> current, long wall) {
         clock = clock.ticked(wall);
         HybridTime at = clock.after(current.map(SharedFact::at));
@@ -168,7 +168,7 @@ final class LocalDecisions {
         };
     }
 
-    /** Converts an operator's command to the form that is sent to peers. The command overrides all health checks. */
+    /** Converts an operator's command to an update for peers. A health status set this way overrides all checks. */
     SharedFact stampManual(Decision decision, Optional<SharedFact> current, long wall) {
         SharedFact fact = stamp(decision, current, wall);
         return fact instanceof Health health && health.upheld() ? health.saidByHand() : fact;
@@ -183,8 +183,8 @@ final class LocalDecisions {
     }
 
     /**
-     * Discards this node's healthy results for targets that a peer reports as failed, so that only a fresh check can
-     * overrule the peer. Returns the targets whose result was discarded.
+     * Discards this node's successful check results for targets that a peer reports as failed. Only a new check may
+     * then overrule the peer's report. Returns the targets whose result was discarded.
      */
     Set<ProxyTarget> forgetHealthy(Set<ProxyTarget> unhealthy) {
         Set<ProxyTarget> doubted = new HashSet<>(unhealthy);
@@ -194,7 +194,7 @@ final class LocalDecisions {
         return doubted;
     }
 
-    /** Returns this node's failed checks for targets that a peer has only tentatively reported as healthy. */
+    /** Returns this node's failed check results that contradict a tentative "healthy" report from a peer. */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

@@ -69,8 +69,8 @@ final class Acceptor implements AutoCloseable {
     }
 
     /**
-     * Accepts the connections that were in the listen backlog before this node started. The peers may have given up on
-     * some of these connections already.
+     * Accepts the connections that were queued in the listen backlog while this node was starting. They may have waited
+     * so long that the peers have already closed them.
      */
     private List<SocketChannel> queued() {
         List<SocketChannel> queued = new ArrayList<>();
@@ -99,7 +99,10 @@ final class Acceptor implements AutoCloseable {
         }
     }
 
-    /** Registers a connection before starting its thread, so that on overload the oldest one is closed first. */
+    /**
+     * Registers a connection, then starts its thread. This preserves the accept order, which matters because the oldest
+     * connection is closed when too many handshakes are pending.
+     */
     private void receive(SocketChannel channel, boolean early) {
         try {
             InetAddress from = ((InetSocketAddress) channel.getRemoteAddress()).getAddress();

@@ -39,8 +39,8 @@ final class DialedConnection implements AutoCloseable {
     }
 
     /**
-     * Flushes the written frames. If frames were written since the last keepalive request, also sends a new request,
-     * but at most once in {@code everyMillis}.
+     * Flushes the written frames. Also sends a keepalive request if frames were written since the last request.
+     * Requests are at least {@code everyMillis} apart, and only one is outstanding at a time.
      */
     void askAndFlush(long everyMillis) throws IOException {
         long now = System.nanoTime();

@@ -16,9 +16,9 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * A node's identity, sent encrypted at the start of a link. Later versions may append fields, so trailing bytes are
- * ignored. The boolean fields are sent as bits of a capability byte, which the first version does not send. That byte
- * has no unused bits.
+ * A node's identity, sent encrypted when two nodes connect. Later versions may append fields, so trailing bytes are
+ * ignored. The boolean fields are sent as bits of a capability byte, and all 8 bits are in use. The first version of
+ * the format has no capability byte.
  *
  * @param boot a random id that changes whenever the node's process restarts
  * @param age the time since the node started. It is not a timestamp, because the clocks of hosts differ
@@ -45,8 +45,8 @@ public record Identity(
         boolean readsCloseFlags) {
 
     /**
-     * A node's readiness, which other nodes check before they move VIPs to or from it. If bit 5 of the capability byte
-     * is set, the two lists are sent at the end of the identity, each preceded by its length (1 byte).
+     * A node's readiness for a failover. Peers check it before they move VIPs to or from the node. If capability bit 5
+     * is set, the identity ends with {@code owners} and {@code incomplete}, each preceded by its length (1 byte).
      *
      * @param isOut whether the node is unable to take a VIP (bit 4)
      * @param owners the name hashes of the peers whose connections are replicated on the node
@@ -56,7 +56,7 @@ public record Identity(
 
         public static final Standing UNKNOWN = new Standing(false, List.of(), List.of());
 
-        /** The maximum length of the two lists, so that an identity stays within the size limit of older versions. */
+        /** The maximum size of {@code owners} and of {@code incomplete}. Older versions limit an identity's size. */
         private static final int MAX_MARKS = 64;
 
         public Standing {
@@ -98,7 +98,7 @@ public record Identity(
         this(node, boot, address, age, true, hostName, true, true, standing, true, true);
     }
 
-    /** Whether the node supports {@link LinkKind#CONFIG} links. They share a capability bit with persistence. */
+    /** Whether the node supports {@link LinkKind#CONFIG} links. One capability bit covers these and persistence. */
     public boolean takesConfigLinks() {
         return holdsPersistence;
     }

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Lets a new node fetch the cluster's keys with a token. The token serves as the key of a normal handshake, which
- * provides mutual authentication and forward secrecy. A token works only once, and only to fetch that one message.
+ * Lets a new node fetch the cluster's keys with a one-time token. The token replaces the cluster key in the usual
+ * handshake between nodes, which gives mutual authentication and forward secrecy. A token allows nothing else.
  */
 public final class Invitations {
 

@@ -45,7 +45,7 @@ record KeyExchange(
     /**
      * Runs the exchange on the side that accepted the connection. The last message is written but not flushed.
      *
-     * @param proved called when the caller has proved that it has the key
+     * @param proved called when the connecting node has proved that it has the shared key
      */
     SessionKeys answer(Runnable proved) throws IOException {
         writeTag(GREETING);

@@ -24,19 +24,19 @@ public interface LinkHandler {
         return node.name();
     }
 
-    /** Whether to keep a connection, given the node that answered at the dialed address. */
+    /** The decision on an outgoing connection, based on which node answered. Only {@code WANTED} keeps it open. */
     enum Answer {
         WANTED,
         /**
-         * A known member answered at one of its aliases. The connection is closed, because the member is already
-         * reached at its advertised address. This does not count as a refusal.
+         * A known member answered at an alias (an address other than the one it advertises). The connection is closed,
+         * because the member is reached at its advertised address. This is not counted as a refused connection.
          */
         MEMBER_ELSEWHERE,
-        /** The dialed address belongs to a different member than the node that answered. */
+        /** This node dialed one member's address, but a different node answered. */
         WRONG_NODE
     }
 
-    /** Decides whether to keep an outgoing connection. Called only if any node may answer, as for a seed. */
+    /** Decides whether to keep a connection to an address where no particular node is expected, such as a seed. */
     default Answer answered(PeerAddress called, Identity answering) {
         return Answer.WANTED;
     }

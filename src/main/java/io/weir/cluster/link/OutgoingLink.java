@@ -21,7 +21,7 @@ public final class OutgoingLink implements AutoCloseable {
 
     static final long SILENCE_MILLIS = 3000;
 
-    /** How long an idle link waits for a frame. The value is arbitrary. */
+    /** How long an idle link waits for a frame before it loops and waits again. The value does not matter. */
     private static final long IDLE_WAIT_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     private static final long ASK_MILLIS = 500;

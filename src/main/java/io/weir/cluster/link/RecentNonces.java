@@ -6,8 +6,8 @@ import java.util.SequencedSet;
 import java.util.UUID;
 
 /**
- * Remembers the nonces of recent handshakes, so that a replay is reported as such and not as a wrong key. Security does
- * not depend on this class, because the session keys also depend on a fresh nonce of the accepting node.
+ * Remembers the nonces of recent handshakes, so that a replayed handshake is not misreported as a wrong key. A replay
+ * fails even without this class, because the session keys also depend on a fresh nonce of the accepting node.
  */
 final class RecentNonces {
 

@@ -13,8 +13,8 @@ import java.util.UUID;
 import java.util.function.UnaryOperator;
 
 /**
- * Performs a handshake with a node to diagnose connectivity. The handshake is completed, because nodes of version 1
- * count an aborted handshake as an error. No further frame is sent, so the caller does not join the cluster.
+ * Performs a handshake with a node to diagnose connectivity. It runs the handshake to its end, because protocol version
+ * 1 counts an aborted one as an error. It sends nothing after that, so the caller does not join the cluster.
  */
 public final class TestHandshake {
 
@@ -24,7 +24,7 @@ public final class TestHandshake {
 
     public sealed interface Result {}
 
-    /** The handshake succeeded. {@code hasFirstKey} says whether the node has the first key of our keyring. */
+    /** The handshake succeeded. {@code hasFirstKey} is true if the called node knows the first key in our keyring. */
     public record Answered(Identity node, boolean hasFirstKey) implements Result {}
 
     /** The handshake failed. {@code why} describes the problem, with advice for the operator. */
@@ -65,7 +65,7 @@ public final class TestHandshake {
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         SecureRandom random = new SecureRandom();
-        // Advertise the called node's own address as ours. Otherwise that node would keep dialing us as a peer.
+        // The called node dials the address that a caller advertises. Advertise its own, so that it does not dial us.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
         return new Handshake(

@@ -62,9 +62,9 @@ public final class Agreement {
      * An immutable copy of the agreement's state, for other threads.
      *
      * @param deadline the time at which the newest revision is rolled back unless an operator confirms it
-     * @param behind describes the revisions that a starting node must still fetch
-     * @param hasFitPeer whether at least one peer runs the newest revision it has and could take over the VIPs
-     * @param isCatchingUp whether a peer has newer revisions, which may confirm this node's newest revision or resolve
+     * @param behind a description of the revisions that a starting node must still fetch
+     * @param hasFitPeer whether some peer runs its own newest revision and could take over the VIPs
+     * @param isCatchingUp whether a peer has newer revisions. They may confirm this node's newest revision, or resolve
      *     a diverged history
      */
     public record View(
@@ -171,8 +171,8 @@ public final class Agreement {
     }
 
     /**
-     * Answers a proposed revision. If this node lacks the revision's parent, it does not answer yet. The proposer keeps
-     * repeating its request, so it gets an answer once the parent has been fetched.
+     * Answers a proposed revision. If this node lacks the revision's parent, the answer is postponed: the proposer
+     * repeats its request, and gets an answer once this node has fetched the parent.
      */
     private void answer(NodeId from, ConfigFrame.Check check) {
         Revision revision = check.revision();
@@ -213,8 +213,8 @@ public final class Agreement {
     }
 
     /**
-     * Lists the revisions to fetch from a peer. The oldest comes first, because a gap in the revisions would look like
-     * a diverged history.
+     * Lists the revisions to fetch from a peer, oldest first. Fetching a newer revision first would leave a gap, which
+     * would look like a diverged history.
      */
     private List<String> missing(Status status) {
         History history = replica.history();
@@ -353,7 +353,7 @@ public final class Agreement {
                 isCatchingUp());
     }
 
-    /** Whether a peer has newer revisions. False if this node has refused a revision, as it may never catch up. */
+    /** Whether a peer has newer revisions. Always false after this node refused one, as it may then never catch up. */
     private boolean isCatchingUp() {
         int newest = replica.history().head().map(Header::number).orElse(0);
         return replica.refusal().isEmpty()

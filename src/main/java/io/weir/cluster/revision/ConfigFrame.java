@@ -25,7 +25,7 @@ public sealed interface ConfigFrame {
      * @param held the ids of the revisions that the node has stored
      * @param refused the id of a revision that the node cannot run or store
      * @param proposed the id of the node's pending proposal
-     * @param isOut whether the node is unable to take a VIP
+     * @param isOut whether the node cannot take over a VIP, for example because it is not ready or is leaving
      */
     record Status(Set<String> held, String running, String refused, String refusal, String proposed, boolean isOut)
             implements ConfigFrame {}
@@ -41,7 +41,7 @@ public sealed interface ConfigFrame {
      * The answer to {@link Check}.
      *
      * @param refusal why the node cannot run the revision; empty if it can
-     * @param stranded the node's connections to targets that the revision removes, by proxy
+     * @param stranded for each proxy, the number of connections to targets that the revision removes
      */
     record Verdict(String id, String refusal, Map<String, Long> stranded) implements ConfigFrame {}
 

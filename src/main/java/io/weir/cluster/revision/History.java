@@ -22,8 +22,8 @@ public record History(Map<String, Header> all) {
     private static final int MIN_KEPT = 10;
 
     /**
-     * Chooses between revisions after the history has diverged, as in a partition. The longer branch wins. On a tie, an
-     * operator's revision wins over an automatic rollback, and after that, the earlier revision wins.
+     * Chooses between revisions after the history has diverged, as in a network partition. The longer branch wins. On a
+     * tie, an operator's revision wins over an automatic rollback. If still tied, the earlier revision wins.
      */
     private static final Comparator<Header> PRECEDENCE = Comparator.comparing(Header::number)
             .thenComparing(header -> !header.isByTimer())
@@ -62,7 +62,7 @@ public record History(Map<String, Header> all) {
                 .toList();
     }
 
-    /** Whether an earlier revision has the same text as this one, as is the case for rollbacks and confirmations. */
+    /** Whether an earlier revision has the same text. A rollback repeats a text, and so does confirming a change. */
     boolean repeatsText(Header header) {
         return all.values().stream()
                 .anyMatch(other ->
@@ -82,8 +82,8 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Returns the revisions that were discarded because the history diverged, unless an operator has acknowledged the
-     * loss. A revision is not listed if the winning branch contains the same text.
+     * Returns the revisions that were discarded because the history diverged. Omits a revision if an operator has
+     * acknowledged its loss, or if the winning branch contains the same text.
      */
     public List<Header> lost() {
         List<Header> chain = chain();
@@ -93,7 +93,8 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        // A reinstalled node recreates its first revision from the same file. Do not report that loss a second time.
+        // A reinstalled node recreates its first revision from the same file. If an operator has acknowledged the loss
+        // of the original revision, do not report the copy as lost too.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::withoutLists)
@@ -113,9 +114,9 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether a node's first revision equals a revision of the winning branch, except for the stored access lists. That
-     * is no conflict, because a reinstalled node stores newer lists, and older versions store none. The lists do matter
-     * if the winning branch has only one revision and both revisions store lists.
+     * Whether a node's first revision equals a revision of the winning branch, apart from the stored access lists.
+     * Different lists are normally no conflict: a reinstalled node stores newer lists, and older versions store none.
+     * They are a conflict only if the winning branch has a single revision and both revisions store lists.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
@@ -124,10 +125,12 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether a revision may be an ancestor of the winning branch. A damaged or pruned file can hide the link between
-     * the two. Nodes that were offline still have old revisions, so any revision counts as an ancestor if its number is
-     * lower than all numbers in the branch. There is one exception: the branch has the full number of kept revisions,
-     * and the revision has a parent and was created later than the oldest of them.
+     * Whether a revision may be an ancestor of the winning branch. Nodes that were offline still have old revisions,
+     * and the revisions in between may be damaged or pruned. So a revision counts if its number is lower than all
+     * numbers in the branch.
+     *
+     * <p>The rule is stricter once the branch has the maximum number of kept revisions. A revision that has a parent
+     * must then also be no newer than the branch's oldest revision.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
@@ -137,7 +140,7 @@ public record History(Map<String, Header> all) {
         return header.number() < oldest.number() && !isNewerChange;
     }
 
-    /** Returns the winning revision and its ancestors, newest first, including those beyond a missing revision. */
+    /** Like {@link #chain}, but continues with older ancestors if a revision in between is missing. */
     public List<Header> ancestry() {
         List<Header> chain = chain();
         Map<String, Header> earlier = new HashMap<>(all);

@@ -154,8 +154,8 @@ public final class Replica {
     }
 
     /**
-     * Lists the revisions to try, newest first. An unconfirmed revision is left out once its deadline has passed, even
-     * if its rollback has failed.
+     * Lists the revisions to try, newest first. If the newest revision was not confirmed by its deadline, this method
+     * creates a rollback revision. The overdue revision is left out even if that fails.
      */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {

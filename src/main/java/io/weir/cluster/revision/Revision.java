@@ -41,13 +41,13 @@ public record Revision(Header header, String stored) {
     /**
      * The metadata of a configuration revision.
      *
-     * @param parent the parent's id; empty for a first revision
+     * @param parent the id of the preceding revision; empty for a first revision, which starts a history
      * @param content a hash of the configuration text
      * @param withoutLists for a first revision, a hash of the text without its embedded access lists; otherwise the
      *     same as {@code content}
      * @param isFirstWithLists whether this is a first revision with embedded access lists
      * @param confirmSeconds the time after which the revision is rolled back unless it is confirmed; 0 means never
-     * @param settles the ids of revisions of a discarded branch, whose loss this revision acknowledges
+     * @param settles the ids of revisions that were discarded in a conflict; this revision accepts their loss
      * @param size the length of the revision including its header, in characters
      */
     public record Header(
@@ -87,7 +87,7 @@ public record Revision(Header header, String stored) {
                 text));
     }
 
-    /** Creates the rollback of an unconfirmed revision. All nodes create identical rollbacks, so they agree. */
+    /** Creates the revision that rolls back an unconfirmed one. It is deterministic, so all nodes create the same. */
     static Revision takingBack(Header unconfirmed, String earlierText) {
         long time = unconfirmed.origin().time() + 1000L * unconfirmed.confirmSeconds();
         return of(
@@ -135,7 +135,7 @@ public record Revision(Header header, String stored) {
         return new Revision(header, stored);
     }
 
-    /** Hashes a configuration without its embedded access lists, or the final newline that embedding may add. */
+    /** Hashes a configuration without its embedded access lists. A missing final newline does not change the hash. */
     private static String hashWithoutLists(String text) {
         String plain = LIST.matcher(text).replaceAll("");
         return hash(plain.endsWith("\n") ? plain : plain + "\n");

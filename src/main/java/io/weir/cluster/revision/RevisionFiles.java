@@ -135,7 +135,7 @@ public final class RevisionFiles implements RevisionStore {
         }
     }
 
-    /** Writes a revision to a temporary file. Errors are ignored for a rollback, which must work on a full disk. */
+    /** Writes a revision to a temporary file. A rollback must work on a full disk, so it ignores write errors. */
     @Override
     public void stage(Revision revision) throws IOException {
         try {
@@ -202,7 +202,7 @@ public final class RevisionFiles implements RevisionStore {
                     .toList()) {
                 write(revision);
                 unwritten.remove(revision.id());
-                // Restore the original modification time, because the confirmation timeout is measured from that time.
+                // Restore the file's modification time. The deadline for confirming the revision is based on it.
                 Files.setLastModifiedTime(
                         directory.resolve(revision.id()),
                         FileTime.fromMillis(listed.getOrDefault(revision.header(), 0L)));
@@ -234,7 +234,7 @@ public final class RevisionFiles implements RevisionStore {
     /**
      * Records that the node runs a revision.
      *
-     * @param unresolved the host names in the revision that do not resolve. The next start may proceed without them
+     * @param unresolved the host names in the revision that do not resolve; they will not block the next start
      */
     public void markRunning(Revision revision, Set<String> unresolved) {
         inUse = Stream.concat(

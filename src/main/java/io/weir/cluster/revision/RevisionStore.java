@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A node's storage for revisions. Each revision is stored atomically. */
+/** A node's storage for configuration revisions. Each revision is stored atomically. */
 public interface RevisionStore {
 
     /** All revisions, each with the time at which it was stored here, in milliseconds since 1970. */
@@ -46,14 +46,14 @@ public interface RevisionStore {
     boolean repair();
 
     /**
-     * Lists the revisions that the node may start with, in order of preference. The list contains no revision older
-     * than the one that ran last, unless that revision was not confirmed in time.
+     * Lists the configuration revisions that the node may start with, best first. None is older than the revision that
+     * ran last. The exception is a rollback, when the operator has not confirmed that revision in time.
      */
     default List<Header> candidates(long wall) {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // Trust lastRun() over the stored fallback id, which may be outdated if the disk was full.
+        // If a fallback is set, use the revision that ran last. A full disk may have left an outdated fallback id.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

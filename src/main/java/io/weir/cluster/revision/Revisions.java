@@ -46,10 +46,10 @@ public interface Revisions {
 
     Result apply(Draft draft, boolean isDryRun);
 
-    /** Restores the named revision or, if the name is empty, the latest revision with a different text. */
+    /** Restores the named revision. By default, restores the latest one whose text differs from the current text. */
     Result rollback(Optional<String> name, boolean isDryRun);
 
-    /** Confirms a revision that would otherwise be rolled back. Also acknowledges revisions lost in a partition. */
+    /** Confirms a revision so that it is not rolled back. Also clears the alert for revisions lost in a partition. */
     Result confirm();
 
     /** Creates a revision by applying a function to the current configuration. Comments in the text are kept. */

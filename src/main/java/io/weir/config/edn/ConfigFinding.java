@@ -3,7 +3,7 @@ package io.weir.config.edn;
 /** A configuration error or warning with its location, the internal form of {@link io.weir.config.ConfigError}. */
 public record ConfigFinding(String path, int line, String message, Type type) {
 
-    /** The types of findings, with the most useful one to show first. */
+    /** The types of findings, in the order in which findings are shown to the user. */
     public enum Type {
         UNKNOWN_KEY,
         OTHER

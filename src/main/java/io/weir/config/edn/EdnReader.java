@@ -30,7 +30,7 @@ public final class EdnReader {
     /** The line of the first string that spans lines; 0 if there is none. */
     private int openString;
 
-    /** The key that was just read, if its value is a secret. Errors are logged, so they must not quote the value. */
+    /** The last key read, if it names a secret. Error messages are logged, so they must not quote that key's value. */
     private Optional<String> secret = Optional.empty();
 
     private final Scanner scanner = Scanners.newScanner();
@@ -46,7 +46,7 @@ public final class EdnReader {
         try {
             return reader.document();
         } catch (SyntaxException invalid) {
-            // After a missing quote, all later strings are misparsed. Report the quote, which is the likely cause.
+            // A string that spans lines probably lacks its closing quote. Report that instead of the follow-up error.
             throw reader.openString > 0 ? new SyntaxException(reader.openString, SyntaxHints.QUOTE) : invalid;
         }
     }
@@ -159,7 +159,7 @@ public final class EdnReader {
         };
     }
 
-    /** Returns a keyword's name after validating it, because the scanner accepts even a bracket after the colon. */
+    /** Validates and returns a keyword's name. The scanner accepts invalid keywords, such as ":[". */
     private static String nameOf(Keyword keyword, int line) {
         String name = keyword.toString().substring(1);
         if (!name.chars().allMatch(character -> CharClassify.symbolConstituent((char) character))) {
@@ -227,7 +227,7 @@ public final class EdnReader {
         return new Edn.Table(entries, line);
     }
 
-    /** Reads the value of :commands. Syntax errors do not quote the input, because arguments may be passwords. */
+    /** Reads the value of :commands. Error messages omit the input, because command arguments may be passwords. */
     private Form commands(int depth) {
         try {
             return form(depth);
@@ -291,8 +291,7 @@ public final class EdnReader {
         if (text.isBetweenStrings()) {
             return "a quote is missing before " + Excerpt.of(text.word());
         }
-        // For some invalid tokens, such as "1e+" and "a/b/c/d", the scanner throws no EdnSyntaxException but another
-        // type.
+        // For some invalid tokens, such as "1e+" and "a/b/c/d", the scanner's exception is not an EdnSyntaxException.
         return SyntaxHints.explain(text.word())
                 .orElseGet(() -> refused instanceof EdnSyntaxException syntax
                         ? sentence(syntax)

@@ -73,7 +73,7 @@ final class EdnText implements Parseable {
         return text.substring(tokenStart, end);
     }
 
-    /** Whether quotes directly enclose the current word. This suggests that an earlier quote is missing. */
+    /** Whether the word touches a quote on each side, as b does in {@code "a "b" c"}. A quote may be missing. */
     boolean isBetweenStrings() {
         int end = tokenStart + word().length();
         return tokenStart > 0 && text.charAt(tokenStart - 1) == '"' && end < text.length() && text.charAt(end) == '"';

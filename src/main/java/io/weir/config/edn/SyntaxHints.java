@@ -48,7 +48,7 @@ public final class SyntaxHints {
 
     private SyntaxHints() {}
 
-    /** Returns advice if an invalid word matches a known mistake. Words are delimited by blanks or brackets. */
+    /** Returns advice if an invalid token is a known mistake. A token is the text between spaces or brackets. */
     static Optional<String> explain(String word) {
         return character(word)
                 .or(() -> number(word))
@@ -80,9 +80,7 @@ public final class SyntaxHints {
                 : leadingZero(word);
     }
 
-    /**
-     * Returns advice if the word has a typographic quote, dash or space, as pasted from a word processor or web page.
-     */
+    /** Returns advice if the token has a typographic quote, dash or space, e.g. one pasted from a web page. */
     private static Optional<String> character(String word) {
         return word.codePoints()
                 .filter(character -> character > 0x7f || character == '`')

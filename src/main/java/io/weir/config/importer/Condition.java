@@ -7,10 +7,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The condition of an imported rule: a predicate on connections, plus index keys for {@link RuleList}.
+ * The condition of an imported rule: a predicate, plus the keys under which {@link RuleList} indexes the rule.
  *
- * @param keySets the index keys. A connection can match only if it has a key from every set. A connection's keys are
- *     the prefixes that contain its client, its server name, and {@code *.domain} for each parent domain
+ * @param keySets a connection can match only if it has a key from every set. A connection's keys are its server name,
+ *     {@code *.domain} for each parent domain of that name, and every prefix that contains the client's address
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 

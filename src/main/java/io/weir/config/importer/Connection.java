@@ -7,10 +7,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A sample connection for evaluating the imported rules. It represents all connections that look identical to the
- * rules.
+ * A sample connection for evaluating imported rules. It stands for all connections that the rules cannot tell apart.
  *
- * @param clients the client addresses: this prefix, minus any longer prefix that appears in a rule
+ * @param clients the client addresses: all addresses in this prefix, except those in a rule's more specific prefix
  * @param name the TLS server name, or {@code *.domain} for all subdomains that appear in no rule
  */
 record Connection(ImportedListener listener, Cidr clients, String name) {

@@ -43,7 +43,7 @@ final class Draft {
     /** Maps each command line to its name under {@code :commands}. */
     final Map<List<String>, String> commands = new LinkedHashMap<>();
 
-    /** Whether nginx may also serve HTTP, in which case it must keep running. */
+    /** Whether nginx may also serve HTTP sites. Weir does not replace those, so nginx must then keep running. */
     boolean mayHaveSites;
 
     private final Map<String, Integer> serviceNames = new HashMap<>();

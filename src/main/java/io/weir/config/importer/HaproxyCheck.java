@@ -98,9 +98,9 @@ final class HaproxyCheck {
     }
 
     /**
-     * Computes Weir's single check timeout from HAProxy's timeouts. Without "timeout check", HAProxy allows a check the
-     * whole interval. "timeout check" starts only once the connection is established, so the connect timeout is added
-     * to it. HAProxy ignores "timeout check" for a check that only connects.
+     * Computes Weir's check timeout, which covers the whole check. HAProxy's "timeout check" covers only the time after
+     * connecting, so the connect timeout is added. If "timeout check" is not set, the timeout is the check interval. A
+     * check that only connects ignores the value of "timeout check", as in HAProxy.
      */
     private static long timeout(Map<String, String> keys, long interval, Map<String, Long> timeouts) {
         Long answer = timeouts.get("check");
@@ -119,9 +119,9 @@ final class HaproxyCheck {
     }
 
     /**
-     * Sets the check's :proxy-protocol key if Weir's default would differ from HAProxy's behavior. HAProxy sends the
-     * PROXY header only if the check has no "port" or "addr" option. Weir sends it to any port that the proxy forwards
-     * to.
+     * Sets the check's :proxy-protocol key if the two programs would otherwise differ. By default, HAProxy sends the
+     * PROXY header only in checks without a "port" or "addr" option. Weir sends the header whenever the checked port is
+     * a port that also receives client traffic.
      */
     private void proxyHeader(Server server, Map<String, String> options, Map<String, String> keys) {
         boolean hasHeader = options.containsKey("send-proxy") || options.containsKey("send-proxy-v2");
@@ -173,7 +173,7 @@ final class HaproxyCheck {
         return keys;
     }
 
-    /** Wraps an external-check command in a shell that supplies HAProxy's arguments and main environment variables. */
+    /** Runs an external-check command through sh, to pass it the arguments and main variables that HAProxy would. */
     private void external(Directive rule, Map<String, String> keys) {
         keys.put(
                 "command",
@@ -292,7 +292,7 @@ final class HaproxyCheck {
             keys.put(
                     "expect",
                     what.equals("string") ? Forms.payload(expected.getLast()) : Forms.regex(expected.getLast()));
-            if (!isFurther) { // With only a body rule, HAProxy accepts any HTTP status.
+            if (!isFurther) { // HAProxy accepts any HTTP status if its only expect rule tests the body.
                 keys.put("expected-codes", "[\"200-599\"]");
             }
         } else {

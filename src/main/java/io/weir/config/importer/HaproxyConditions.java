@@ -32,7 +32,7 @@ final class HaproxyConditions {
         this.draft = draft;
     }
 
-    /** Registers an ACL line. An ACL also applies to rules above it, so register all ACLs before reading any rule. */
+    /** Registers an ACL line. A rule may use an ACL that is defined below it, so register all ACLs first. */
     void declare(Directive acl) {
         acl.word(2);
         declared.computeIfAbsent(acl.word(1), _ -> new ArrayList<>()).add(acl);
@@ -202,7 +202,7 @@ final class HaproxyConditions {
         try {
             matchKeys.files.put(path, patterns.stream().map(Cidr::parse).collect(Collectors.toSet()));
         } catch (IllegalArgumentException otherFormat) {
-            // Not every line is a plain prefix, so the proxy cannot refer to this file. Its entries are copied instead.
+            // A line is not an IP prefix, so Weir cannot load this file. Its entries are copied into the configuration.
         }
         draft.remarks.differs(
                 origin,

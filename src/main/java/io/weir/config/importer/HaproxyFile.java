@@ -94,7 +94,10 @@ final class HaproxyFile {
         }
     }
 
-    /** Prepends the inherited defaults to a section. {@code defaults} stores the latest defaults under the key "". */
+    /**
+     * Prepends the inherited directives to a section. {@code defaults} maps the name of each "defaults" section to its
+     * directives. The key "" maps to the directives of the most recent "defaults" section.
+     */
     private void inherit(Directive section, Map<String, List<Directive>> defaults) {
         boolean isDefaults = section.keyword().equals("defaults");
         int from = section.words.lastIndexOf("from");
@@ -173,7 +176,8 @@ final class HaproxyFile {
     }
 
     /**
-     * Converts a section. The result is cached before it is filled in, because a listen section may refer to itself.
+     * Converts a section. A "listen" section can name itself as its backend, so the result is cached before it is
+     * filled in. This prevents endless recursion.
      */
     private HaproxySection section(Directive section) {
         HaproxySection known = read.get(section);

@@ -235,8 +235,8 @@ final class HaproxyPool {
     }
 
     /**
-     * Converts a per-server HAProxy option to a per-proxy key. All servers must match the first server's value. An
-     * empty value omits the key.
+     * Converts an option that HAProxy sets per server but Weir sets per proxy. Uses the first server's value, and
+     * reports each server whose value differs. If the value is empty, the key is not set.
      */
     private void setForAllServers(String key, Function<Map<String, String>, String> value) {
         String first = servers.values().stream().findFirst().map(value).orElse("");

@@ -193,7 +193,7 @@ final class HaproxyReader {
         return words;
     }
 
-    /** Whether the next word is an address, in which HAProxy expands environment variables even without quotes. */
+    /** Whether the next word is an address. HAProxy expands environment variables in addresses even if unquoted. */
     private static boolean isAddress(List<String> before) {
         return !before.isEmpty()
                 && before.size()

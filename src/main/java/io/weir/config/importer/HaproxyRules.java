@@ -12,13 +12,13 @@ import java.util.stream.Stream;
 /** The rules of one HAProxy section that reject a connection or select its backend or server. */
 final class HaproxyRules {
 
-    /** The access rules by HAProxy phase, such as "connection". An accept rule skips only the rest of its own phase. */
+    /** The accept and reject rules of each HAProxy phase, such as "connection". Each phase uses its first match. */
     private final Map<String, RuleList<Boolean>> refusals = new LinkedHashMap<>();
 
     private final RuleList<Directive> backends = new RuleList<>();
     private final RuleList<String> servers = new RuleList<>();
 
-    /** Unsupported accept rules, keyed by HAProxy phase. Such a rule is harmless unless a reject rule follows. */
+    /** The accept rules that could not be converted, by phase. They matter only if a reject rule follows them. */
     private final Map<String, Map<Directive, String>> undecided = new LinkedHashMap<>();
 
     private final Remarks remarks;
@@ -90,7 +90,8 @@ final class HaproxyRules {
         if (Patterns.matches(action, "accept|reject|silent-drop")) {
             access(line.word(1), line, 3, !action.equals("accept"));
         } else if (Patterns.matches(action, "track-sc.*|capture|set-var.*|set-log-level|sc-.*")) {
-            remarks.meaningless(line); // these actions only store values; any rule that reads them is reported
+            // Safe to ignore: these actions only store values, and a rule that reads the values gets its own warning.
+            remarks.meaningless(line);
         } else {
             remarks.unknown(line);
         }
@@ -127,7 +128,7 @@ final class HaproxyRules {
         }
     }
 
-    /** Marks each unsupported accept rule as harmless if no reject rule follows it. Call this after the last rule. */
+    /** Reports the remaining unconverted accept rules as harmless, as no reject rule follows them. Call this last. */
     void finish() {
         undecided.values().forEach(accepts -> accepts.keySet().forEach(remarks::meaningless));
     }

@@ -43,8 +43,8 @@ final class HaproxySection {
     private final List<ImportedListener> listeners = new ArrayList<>();
     private final Map<String, String> options = new LinkedHashMap<>();
     /**
-     * Client-side directives, which are reported only if the section has a listener. The map is keyed by keyword,
-     * because a later line overrides an earlier one.
+     * Directives that concern clients, such as maxconn. They matter only if the section has a listener. They are stored
+     * by keyword, so that a later line replaces an earlier one.
      */
     private final Map<String, Directive> clientSideLines = new LinkedHashMap<>();
 
@@ -83,7 +83,7 @@ final class HaproxySection {
             throw line.refusal("a frontend has no servers; move this line to a backend, or make the section a listen");
         }
         if (section.keyword().equals("backend") && Patterns.matches(line.keyword(), "bind|(use|default)_backend")) {
-            if (section.block.contains(line)) { // do not warn about inherited defaults, which are meant for frontends
+            if (section.block.contains(line)) { // no warning if the line is inherited from a "defaults" section
                 remarks.differs(line, "HAProxy ignores this in a backend too; move it to a frontend, or remove it");
             }
             return;
@@ -130,7 +130,7 @@ final class HaproxySection {
         clientSideLines.put("mode", line);
     }
 
-    /** Reports an unsupported HTTP directive. In "mode tcp" it is harmless, because HAProxy ignores it. */
+    /** Reports an HTTP directive, which Weir cannot apply. That is harmless in "mode tcp": HAProxy ignores it too. */
     private void ofHttp(Directive line) {
         if (isHttp && line.keyword().equals("monitor-uri")) {
             remarks.breaks(line, "the servers would get this request; " + Remarks.USE_READY);

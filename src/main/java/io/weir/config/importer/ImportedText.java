@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Generates Weir's file. Each remark becomes a comment above its proxy, or at the top of the file. */
+/** Generates Weir's configuration file from an import. The importer's warnings and errors become comments in it. */
 final class ImportedText {
 
     private static final int WIDTH = 116;
@@ -113,7 +113,7 @@ final class ImportedText {
         return String.join("\n", text) + (endsInComment ? "\n  ]" : "]") + settings(extraSettings) + "}\n";
     }
 
-    /** Whether two remarks concern the same proxy. Compares names, because Service.equals would compare all routes. */
+    /** Whether two warnings concern the same proxy. Compares only names, to avoid comparing all the proxies' routes. */
     private boolean isInSameProxy(Remarks.Remark one, Remarks.Remark other) {
         return Optional.ofNullable(places.get(one.about()))
                 .map(Draft.Service::name)
@@ -137,7 +137,7 @@ final class ImportedText {
                         .collect(Collectors.joining("\n  ", "\n\n :settings\n {", "}"));
     }
 
-    /** Formats warnings as EDN comments. A warning about several input lines appears once, quoting the first line. */
+    /** Formats warnings as EDN comments. Equal warnings share one comment, which quotes only the first directive. */
     private List<String> comments(List<Remarks.Remark> remarks, String indent) {
         List<String> comments = new ArrayList<>();
         for (List<Remarks.Remark> same : Remarks.grouped(remarks)) {

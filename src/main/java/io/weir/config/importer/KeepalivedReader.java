@@ -128,8 +128,8 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        // Comment out the include line, because the included lines follow. If macros are not expanded and the line has
-        // extra words, keep the line, because those words were not processed.
+        // Comment out the include line, because the included lines follow it. Exception: without macro expansion, words
+        // after the file name are not processed, so a line with extra words is kept.
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }
@@ -143,7 +143,7 @@ public final class KeepalivedReader {
     private void take(Line line, List<String> tokens) {
         List<String> words = new ArrayList<>();
         for (String token : tokens) {
-            // "//" starts a comment, except at the start of the first value, which may be a path.
+            // "//" starts a comment. Exception: a keyword's first value may be a path, as in "path //status".
             if (token.equals("//") || (token.startsWith("//") && words.size() != 1)) {
                 slashComment(line, words, tokens.getLast());
                 return;

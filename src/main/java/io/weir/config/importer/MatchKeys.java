@@ -11,14 +11,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The client prefixes and server names that appear in the imported rules. The rules treat all other clients and names
- * alike, so {@link Routing} evaluates just one sample for them.
+ * The client prefixes and server names that the imported rules mention. All clients outside these prefixes get the same
+ * result, so {@link Routing} evaluates the rules for only one of them. The same holds for unlisted names.
  */
 final class MatchKeys {
 
     final Set<Cidr> prefixes = new LinkedHashSet<>();
     final Set<String> names = new LinkedHashSet<>();
-    /** The ACL files that Weir can use unchanged as :allow or :deny files, with the prefixes in each. */
+    /** Maps HAProxy ACL files to their prefixes. Lists only files that are also valid as :allow or :deny files. */
     final Map<Path, Set<Cidr>> files = new LinkedHashMap<>();
 
     void add(NamePattern pattern) {

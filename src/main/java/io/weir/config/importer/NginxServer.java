@@ -283,7 +283,7 @@ final class NginxServer {
                 named -> named.getKey().below() ? -named.getKey().domain().length() : Integer.MIN_VALUE));
         RuleList<NginxServer> servers = new RuleList<>();
         byName.forEach(named -> servers.add(Condition.of(named.getKey()), named.getValue()));
-        // nginx applies the default server's access rules before it reads the TLS ClientHello.
+        // nginx checks allow and deny rules before it reads the server name, so the default server's rules apply.
         return Routing.of(
                 listener,
                 keys,

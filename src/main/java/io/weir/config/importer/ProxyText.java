@@ -210,7 +210,7 @@ final class ProxyText {
                     leading.origin,
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // ":session-persistence true" on a proxy applies only to its default targets, so use the default pool's value.
+        // Weir applies ":session-persistence true" only to default targets, so copy it from the default pool alone.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             options.compute(
                     "session-persistence",
@@ -237,7 +237,7 @@ final class ProxyText {
         return pool.options.containsKey("session-persistence");
     }
 
-    /** Writes a prefix list. If an input file has the same prefixes, the output names the file, so its edits apply. */
+    /** Writes a prefix list. If an input file holds the same prefixes, refers to that file, so later edits apply. */
     private void clients(String key, List<Cidr> prefixes, Map<String, String> keys) {
         if (prefixes.isEmpty()) {
             return;

@@ -108,8 +108,8 @@ record Routing(
                 }
             }
             Map<String, Optional<Pool>> byName = byName();
-            // An :allow list denies all unlisted clients, so use one only if a denied prefix contains an allowed
-            // prefix.
+            // Prefer a :deny list, because an :allow list blocks every unlisted client. An :allow list is needed only
+            // if an allowed prefix lies inside a denied prefix.
             boolean hasAllow = served.stream()
                     .anyMatch(prefix -> parent(prefix, clients)
                             .filter(outer -> !served.contains(outer))

@@ -12,8 +12,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * An ordered list of rules in which the first match wins. The rules are indexed by the prefixes and names in their
- * conditions. {@link Routing} queries the list once for every name and prefix, so a linear search would be quadratic.
+ * An ordered list of rules in which the first match wins. The rules are indexed by the IP prefixes and names in their
+ * conditions. {@link Routing} runs one query per name and prefix, so the total time would be quadratic without an
+ * index.
  */
 final class RuleList<T> {
 
@@ -50,8 +51,8 @@ final class RuleList<T> {
     }
 
     /**
-     * Returns the result of the first matching rule. Later rules are never evaluated, because an unsupported condition
-     * in one of them would throw an exception.
+     * Returns the result of the first matching rule. Evaluating an unsupported condition throws an exception, so the
+     * rules after the match must not be evaluated.
      */
     Optional<T> first(Connection connection) {
         List<List<Rule<T>>> candidates = candidates(connection);

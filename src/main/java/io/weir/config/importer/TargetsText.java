@@ -39,9 +39,9 @@ final class TargetsText {
     }
 
     /**
-     * Returns the health check keys that are equal for all targets, and can be written once on the proxy. :send,
-     * :expect, :steps and :command are returned only together with :type, because a target with its own :type does not
-     * inherit them. The interval and the timeout are returned only as a pair.
+     * Returns the health check keys that all targets share, to be written once on the proxy. A target with its own
+     * :type does not inherit :send, :expect, :steps or :command. So if the targets differ in any of these five keys,
+     * only timing keys are returned. The interval and the timeout are returned both or not at all.
      */
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
@@ -75,7 +75,7 @@ final class TargetsText {
     /** Formats the servers of a pool as a vector of targets. Without a pool, the result refuses all clients. */
     String of(Optional<Pool> pool, String lineBreak) {
         if (pool.isEmpty()) {
-            // Weir requires at least one target, so write a target with weight 0 to refuse these clients.
+            // Weir does not allow an empty target list. A single target with weight 0 also refuses all clients.
             Map<String, String> keys = address(pools.getFirst().servers.getFirst());
             keys.put("weight", "0");
             return "; These clients are refused, because the target has no weight."

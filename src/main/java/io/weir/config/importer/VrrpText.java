@@ -163,9 +163,10 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script to keepalived's file. The script handles VIPs that this file does not list: it moves
-     * them to the host that holds the file's first VIP. keepalived allows only one notify script per state. If the file
-     * already has one, the unlisted VIPs move at the next periodic run of weir-vips, within a second.
+     * Adds the weir-vips script to keepalived's file. The script moves VIPs that the file does not list to the host
+     * that holds the file's first VIP. It runs periodically, and as a notify script on each VRRP state change.
+     * keepalived allows one notify script per state. If a state already has one, the VIPs move at the next periodic
+     * run, within a second.
      *
      * @return the VRRP instance that must track the script; empty if the file has no address
      */
@@ -199,7 +200,7 @@ final class VrrpText {
                 });
     }
 
-    /** Removes the IPVS configuration, but keeps any unimported virtual servers and the blocks that they use. */
+    /** Removes the IPVS configuration. Virtual servers that were not imported stay, with the blocks that they use. */
     private void removeIpvs(List<Directive> top) {
         Set<Directive> carried =
                 draft.services.stream().map(Draft.Service::origin).collect(Collectors.toSet());
@@ -244,7 +245,7 @@ final class VrrpText {
         }
     }
 
-    /** Whether the file runs any scripts. If it does, adding enable_script_security could disable them. */
+    /** Whether the file already runs scripts. Adding enable_script_security could stop such scripts from running. */
     private static boolean hasScripts(List<Directive> top) {
         return top.stream()
                 .filter(block -> !KeepalivedVirtualServers.isIpvsBlock(block))
@@ -272,7 +273,7 @@ final class VrrpText {
         }
     }
 
-    /** Returns the vrrp_script and vrrp_track_process blocks that name the program. Stopping it makes them fail. */
+    /** Returns the vrrp_script and vrrp_track_process blocks that monitor the program, and would fail without it. */
     private static List<Directive> trackersOf(String program, List<Directive> top) {
         return definitions(top)
                 .filter(definition -> Stream.concat(Stream.of(definition), definition.block.stream())

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 /** Reads and writes the targets of a group: a string or a map for one target, a vector for several. */
 public final class GroupKind implements Kind<Group> {
 
-    /** An instance that is not tied to a proxy. It lacks the proxy's defaults, so it must not be used for parsing. */
+    /** An instance for writing target lists and their schema. Do not parse with it: it lacks a proxy's defaults. */
     public static final GroupKind ANY = new GroupKind(HealthCheck.DEFAULT, List.of());
 
     private final Kind<HealthCheck> healthCheck;
@@ -36,7 +36,7 @@ public final class GroupKind implements Kind<Group> {
      * Creates the parser for the target lists of one proxy.
      *
      * @param healthDefaults the default values for a target's {@code :health-check}
-     * @param listener the proxy's ports if it listens on several, in which case a target may omit its port
+     * @param listener the proxy's ports if it listens on several, else empty. If not empty, targets may omit the port
      */
     public GroupKind(HealthCheck healthDefaults, List<PortRange> listener) {
         this.healthCheck = HealthCheckKeys.STRUCTURE.over(healthDefaults);

@@ -84,8 +84,8 @@ public final class ListenKeys {
         if ((keys.has("address") || keys.has("addresses")) && addresses.isEmpty()
                 || keys.has("interfaces") && interfaces.isEmpty()
                 || keys.has("protocols") && protocols.isEmpty()) {
-            // A key is invalid, so drop the listener. Ignoring just that key would widen the listener and cause false
-            // conflict errors.
+            // One of these keys has an invalid value, so skip the whole listener. With the key's default instead, the
+            // listener would match more traffic than intended, and could falsely conflict with other listeners.
             return Optional.empty();
         }
         Set<Protocol> taken = Set.copyOf(protocols.orElse(List.of(Protocol.values())));

@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * Reads the configuration keys for {@link ProxyOption}s. Default values are omitted from the output, so that an earlier
- * Weir version can read any configuration that does not use a newer option.
+ * Reads the configuration keys for {@link ProxyOption}s. When a configuration is written, options at their default
+ * value are omitted. An earlier Weir version can therefore read the file, unless a newer option is in use.
  */
 final class OptionKeys {
     private final Keys<Proxy> keys;

@@ -66,7 +66,7 @@ public final class ProxyKeys {
         }
     }
 
-    /** Returns the parser for a proxy, which takes its default values from {@code settings}. */
+    /** Returns the parser for a proxy. Keys that the proxy omits get their defaults from {@code settings}. */
     public static Structure<Proxy> under(Settings settings) {
         return Structure.of("a proxy is a map with :name, :listen and :default-target", new ProxyKeys(settings)::read);
     }

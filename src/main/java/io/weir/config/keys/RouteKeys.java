@@ -24,7 +24,7 @@ public final class RouteKeys {
 
     private static final Map<String, Object> TARGETS_ONCE = Map.of("oneOf", JsonSchema.either("target", "targets"));
 
-    /** Used only for output and the JSON schema. Parsing needs a proxy's defaults: see {@link #ofSources}. */
+    /** For output and the JSON schema only. The parser calls {@link #ofSources} with each proxy's defaults. */
     public static final Structure<SourceRoute> SOURCE_ROUTE = ofSources(GroupKind.ANY);
 
     public static final Structure<SniRoute> SNI_ROUTE = ofNames(GroupKind.ANY);
@@ -73,7 +73,7 @@ public final class RouteKeys {
                 .optional(Kind.flag(), false, value);
     }
 
-    /** Parses a prefix or a host name. A malformed address is parsed as a prefix, to get a relevant error message. */
+    /** Parses a prefix or host name. Text such as 10.0.0.300 is parsed as a prefix, for a better error message. */
     private static Source source(String text) {
         boolean address = text.matches("[0-9./]*") || text.indexOf(':') >= 0 || text.indexOf('/') >= 0;
         return address ? new Source.Prefix(Cidr.parse(text)) : new Source.Host(HostName.parse(text));

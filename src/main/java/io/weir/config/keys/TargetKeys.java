@@ -53,7 +53,7 @@ public final class TargetKeys {
 
     public record Member(Target target, TargetOptions options, boolean isOptional) {}
 
-    /** Used only for output and the JSON schema. Parsing needs a proxy's defaults: see {@link #read}. */
+    /** Used only for output and the JSON schema. Parsing uses {@link #read}, which takes the proxy's defaults. */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
                     ALLOWED,
                     keys -> read(keys, HealthCheckKeys.STRUCTURE, List.of()).member())

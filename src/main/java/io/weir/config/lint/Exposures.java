@@ -23,9 +23,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Warns about settings and file permissions that let others read or control a node. These are only warnings, because
- * they may be intentional. Settings that are always unsafe are refused instead, by {@link io.weir.config.RunConditions}
- * and when key files are read.
+ * Warns about settings and file permissions that let others read or control a node. They may be intentional, so they
+ * are not errors. Settings that are always unsafe are errors, and are checked elsewhere: in {@link
+ * io.weir.config.RunConditions}, and in the code that reads key files.
  */
 public final class Exposures {
 

@@ -74,7 +74,7 @@ public final class IneffectiveSettings {
         return found.findings.errors();
     }
 
-    /** Returns a note if a proxy has SNI routes and accepts UDP (the default), because HTTP/3 bypasses them. */
+    /** Returns a note if a proxy with SNI routes accepts UDP, as is the default. HTTP/3 bypasses SNI routes. */
     public static Stream<String> quicNotes(Desired desired) {
         return desired.proxies().stream()
                 .filter(proxy -> !proxy.sniRoutes().isEmpty()

@@ -7,9 +7,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Declares and reads the keys of a map that is parsed into a record. Each key is declared once, in the expression that
- * passes its value to the record's constructor. Reading, writing, the JSON schemas and the manual's tables are all
- * derived from that declaration.
+ * Declares and reads the keys of a configuration map that is parsed into a record. Each key is declared once, as an
+ * argument of the record's constructor. The parser, the configuration writer, the JSON schemas and the manual's tables
+ * are all derived from that declaration.
  */
 public final class Keys<R> {
 
@@ -42,7 +42,7 @@ public final class Keys<R> {
         return new Keys<>(section, defaults, needed, declared);
     }
 
-    /** Returns a view for declaring keys that are stored in a nested record, which {@code part} extracts. */
+    /** Returns a view for keys whose values belong to a nested record. {@code part} is that record's getter. */
     public <P> Keys<P> part(Function<R, P> part) {
         return new Keys<>(section, defaults.map(part), restart, key -> declared.accept(key.within(part)));
     }
@@ -65,22 +65,22 @@ public final class Keys<R> {
         return section.place();
     }
 
-    /** Reports an error in the map as a whole. */
+    /** Reports an error that concerns this whole configuration map rather than one key. */
     public <T> Optional<T> refuse(String message) {
         return section.refuse(message);
     }
 
-    /** Reports an error at a key, or at the map if the key is missing. */
+    /** Reports an error at the key's position in the file, or at the enclosing map if the key is missing. */
     public <T> Optional<T> refuse(String name, String message) {
         return section.refuse(name, message);
     }
 
-    /** Reports unknown keys immediately, so that these errors come before any errors about conflicting values. */
+    /** Reports unknown keys now, so that they are listed before errors about conflicting values. */
     public void close() {
         section.close();
     }
 
-    /** The declaration of one key. Each method takes a getter as its last argument, to write the value back. */
+    /** The declaration of one key. Each method's last argument is a getter, used when writing the configuration. */
     public final class Declaration {
 
         private final String name;
@@ -95,10 +95,7 @@ public final class Keys<R> {
             declared.accept(new Key<>(name, kind, value, fallback, otherwise, meaning, restart));
         }
 
-        /**
-         * Reads a key with a default. If the value is invalid, reports it and returns the default, so parsing
-         * continues.
-         */
+        /** Reads a key with a default. An invalid value is reported and replaced by the default, to keep parsing. */
         public <T> T optional(Kind<T> kind, Function<R, T> value) {
             return optional(kind, value.apply(defaults.orElseThrow()), value);
         }
@@ -115,8 +112,8 @@ public final class Keys<R> {
         }
 
         /**
-         * Reads a key that inherits its default from another section. An explicit nil disables the inherited value, and
-         * is preserved when the configuration is written.
+         * Reads a key that inherits its default from another section. Setting the key to nil means "no value" instead
+         * of the inherited one. The nil is preserved when the configuration is written.
          */
         public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(Kind.orNil(kind), Optional.empty(), otherwise, value.andThen(Optional::of));

@@ -83,7 +83,7 @@ public final class Section {
         return maybe(key, reader).orElse(fallback);
     }
 
-    /** Reads a key that inherits {@code fallback} from another section. An explicit nil disables the fallback. */
+    /** Reads a key. A missing key gives {@code fallback}, another section's value. An explicit nil gives empty. */
     <T> Optional<T> inherited(String key, Reader<T> reader, Optional<T> fallback) {
         Optional<T> own = maybe(key, reader);
         return entries.containsKey(key) ? own : fallback;

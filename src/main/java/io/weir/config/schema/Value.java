@@ -23,7 +23,7 @@ public record Value(Edn edn, String path, ConfigFindings findings) {
         return refuse("found " + description(edn) + "; " + allowed);
     }
 
-    /** Describes a value for an error message. Values that may be API keys or command arguments are not quoted. */
+    /** Describes a value for an error message. Omits the value's text if it may be an API key or command argument. */
     String description(Edn part) {
         boolean mayBeSecret = path.equals("settings.admin-api") || path.startsWith(Secrets.COMMANDS);
         if (path.startsWith(Secrets.COMMANDS) && (part instanceof Edn.Foreign || part instanceof Edn.Whole)) {

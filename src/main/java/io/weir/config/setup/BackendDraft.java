@@ -46,7 +46,8 @@ public record BackendDraft(
     }
 
     /**
-     * Returns an error if no balancer address is known for a tunnel. The server's firewall would drop all its packets.
+     * Returns an error if the load balancers' source addresses for a tunnel are unknown. The server's firewall admits
+     * tunnel packets only from known addresses, so it would drop them all.
      */
     public Optional<String> missingSendersError() {
         return tunnels.stream()
@@ -102,7 +103,7 @@ public record BackendDraft(
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        if (isV4) { // the kernel applies the maximum of the device's rp_filter and all/rp_filter
+        if (isV4) { // the device's rp_filter = 2 overrides all/rp_filter, because the kernel uses the higher value
             // Loose reverse path filtering (rp_filter = 2) works only if the device has an address.
             commands.addAll(List.of(setting(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }

@@ -51,8 +51,8 @@ final class ConfigurationDraft {
                        :listen {%s%s :address "%s" :protocols [:%s]}%s
                        :default-target [%s]}""".formatted(
                             name(request, vip),
-                            // The file is also used on the peer, whose interface names may differ, so omit detected
-                            // names.
+                            // The peer uses the same file, but may name its interfaces differently. So omit the
+                            // interface unless the user has specified it.
                             request.peer().isPresent() && request.clients().isEmpty()
                                     ? ""
                                     : ":interfaces [\"" + place.clients().get(vip) + "\"] ",
@@ -93,7 +93,7 @@ final class ConfigurationDraft {
         return named.isEmpty() ? usual : named;
     }
 
-    /** Returns :source-addresses for a BGP setup. The value differs between nodes, so it is a node setting. */
+    /** Returns :source-addresses for a BGP setup. It is set per node, not per proxy, because each node's differs. */
     static String ownSources(SetupRequest request, InterfacePlacement place) {
         return sourcesKey(
                 "\n  ",
@@ -158,7 +158,7 @@ final class ConfigurationDraft {
         return String.join("\n                    ", lines);
     }
 
-    /** Returns a target's port keys. With several listener ports, a target without a port is checked on the first. */
+    /** Returns a target's port settings. A target that serves several listener ports is health-checked on the first. */
     private static String port(Endpoint target, SetupRequest request) {
         if (target.hasPort()) {
             return " :port " + target.port();

@@ -21,10 +21,10 @@ import java.util.stream.Stream;
  * Maps the requested addresses to this host's interfaces.
  *
  * @param clients the client-facing interface of each VIP
- * @param own this host's address towards its peer; empty without a peer
+ * @param own this host's address for traffic to its peer; empty without a peer
  * @param gateways the backends' default gateways, each with this host's address in the same network
  * @param sources the requested source addresses other than VIPs, each with this host's address in the same network
- * @param hairpins the VIPs whose clients share a link with backends
+ * @param hairpins the VIPs whose clients are on the same link as the backends
  * @param routed the VIPs that have a backend behind a router
  * @param routerId with BGP, an address of this host, preferably IPv4
  * @param towardsTargets with BGP, the addresses of this host that the backends reply to
@@ -143,8 +143,8 @@ record InterfacePlacement(
     }
 
     /**
-     * Checks that a VRRP pair has a source address that fails over with the VIP. The VIP itself can be used only if the
-     * backends are on the VIP's interface. Otherwise the request must name a separate floating address.
+     * Checks that a VRRP pair has a NAT source address that fails over with the VIP. The VIP itself can be that address
+     * if the backends are on the VIP's interface. Otherwise the request must name a separate floating address.
      */
     private static void requireMovingSource(IpAddress vip, String clients, SetupRequest request, Network network) {
         targets(request, vip.family())

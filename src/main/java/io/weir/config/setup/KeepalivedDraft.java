@@ -66,8 +66,8 @@ final class KeepalivedDraft {
         String command = Stream.concat(vips.keySet().stream(), gateways.keySet().stream())
                 .map(IpAddress::toString)
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
-        // Normally the sync group tracks the weir_ready script. Without gateways there is only one VRRP instance.
-        // keepalived refuses a sync group with a single instance, so the instance tracks the script itself.
+        // Normally a VRRP sync group tracks the weir_ready script. Without gateways there is only one VRRP instance,
+        // and keepalived refuses a sync group of one. The instance then tracks the script itself.
         String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
         String plain = instance("clients", clients, priority, vips, unicast);
         String first = (isShared ? FOLLOWER.formatted(command) : "") + plain.substring(0, plain.lastIndexOf('}'))
@@ -111,7 +111,7 @@ final class KeepalivedDraft {
         return last == 0 ? 1 : last;
     }
 
-    /** Formats a VRRP instance. It has one address family, so other addresses go into virtual_ipaddress_excluded. */
+    /** Formats a VRRP instance. Addresses outside the instance's address family go into virtual_ipaddress_excluded. */
     private static String instance(
             String name, int number, int priority, Map<IpAddress, Place> addresses, Optional<Unicast> unicast) {
         Family family = unicast.map(way -> way.peer().family())

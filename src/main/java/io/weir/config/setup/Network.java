@@ -17,7 +17,7 @@ public interface Network {
     /** The interface by which packets to an address leave; empty if there is no route, or if the address is this host's. */
     Optional<String> interfaceTo(IpAddress address);
 
-    /** Returns this host's address for reaching {@code other}, ignoring the floating addresses in {@code moving}. */
+    /** Returns this host's address for reaching {@code other}. Ignores {@code moving}, the addresses that fail over. */
     default Optional<IpAddress> addressTowards(IpAddress other, Collection<IpAddress> moving) {
         List<Held> fixed = addresses().stream()
                 .filter(held -> !moving.contains(held.address()))

@@ -47,8 +47,8 @@ public final class Setup {
     }
 
     /**
-     * Extracts the {@code weir setup} options from the comment in a generated file; empty for a hand-written file. The
-     * options list every node as a peer, including the node that generated the file.
+     * Returns the {@code weir setup} options that a generated file records in a comment; empty for a hand-written file.
+     * The options list every node as a peer, including the node that generated the file.
      */
     public static Optional<List<String>> optionsIn(String configuration) {
         return configuration

@@ -23,7 +23,7 @@ public final class AbiCheck {
 
     private static final Map<String, String> DESCRIPTIONS = describe(Abi.TYPES);
 
-    /** The flags of listeners are not hashed: they are only appended, and each version ignores unknown bits. */
+    /** The hash omits listener flags. New flags are compatible: they use new bits, which older versions ignore. */
     private static final String HASH = hash(DESCRIPTIONS.entrySet().stream()
             .filter(type -> !type.getKey().equals("enum service_flag"))
             .map(Map.Entry::getValue)
@@ -60,7 +60,7 @@ public final class AbiCheck {
         return HASH;
     }
 
-    /** Do not change the output format: a new version uses its hash to find the directory of pinned maps. */
+    /** Keep this output stable. Its hash names the directory of pinned maps, which a newer version must find. */
     private static Map<String, String> describe(Btf types) {
         Map<String, String> descriptions = new LinkedHashMap<>();
         for (String name : NAMES) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.abi;
 
-/** The structs of {@code bpf/abi/diagnosis.h}. An embedded {@code struct flow_ends} is always the first field. */
+/** The structs of {@code bpf/abi/diagnosis.h}. A struct that contains a {@code flow_ends} has it at offset 0. */
 public final class DiagnosisAbi {
 
     public static final int NO_PROXY = -1;

@@ -50,8 +50,8 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     /**
-     * Reads this field from a byte array. Weir runs without the C2 compiler, so reading an array is several times
-     * faster than reading a memory segment.
+     * Reads this field from a byte array. This is several times faster than reading a memory segment, because Weir runs
+     * without the JVM's optimizing JIT compiler (C2).
      *
      * @param struct the offset of the struct in the array
      */
@@ -65,7 +65,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
         return value;
     }
 
-    /** Writes this field to a byte array. Without the C2 compiler, arrays are faster than memory segments. */
+    /** Writes this field to a byte array. Weir runs without the C2 JIT, so arrays are faster than memory segments. */
     public void set(byte[] struct, long value) {
         set(struct, 0, value);
     }

@@ -23,7 +23,7 @@ public final class FlowCommandAbi {
 
     private FlowCommandAbi() {}
 
-    /** Identifies a peer whose flows are replicated to this node. Flow records refer to it by number. */
+    /** Identifies a peer whose flows are replicated to this node. A flow record stores only the peer's number. */
     public static final class ShadowOwner {
         public static final Layout LAYOUT = Layout.of("shadow_owner");
         public static final Field TABLE = LAYOUT.field("table");

@@ -28,7 +28,7 @@ public enum FlowState {
         return this == ESTABLISHED || this == CLOSING || this == SILENT;
     }
 
-    /** Whether the flow may be evicted: it is half open, or was established while the table was full (GUEST). */
+    /** Whether the flow may be evicted. True for half-open flows, and for flows set up in a full table (GUEST). */
     public boolean isHalfOpen() {
         return switch (this) {
             case SYN_SENT, SYN_RECEIVED, PICKED_UP, UDP_NEW, UDP_ANSWERED, PICKED_UP_FIN, GUEST, GUEST_CLOSING -> true;

@@ -3,9 +3,9 @@ package io.weir.dataplane.abi;
 import java.time.Duration;
 
 /**
- * The tick rate of jiffies, the clock of the BPF programs. The kernel does not expose the rate, but it can be computed
- * from one reading of both jiffies and the monotonic clock, because jiffies64 is {@code (u32) (-300 * HZ)} when the
- * monotonic clock is zero (INITIAL_JIFFIES in linux/jiffies.h).
+ * The tick rate (HZ) of jiffies, the clock of the BPF programs. The kernel does not expose HZ, so it is computed from
+ * one reading of both jiffies and the monotonic clock. This works because the start value is known: jiffies64 is
+ * {@code (u32) (-300 * HZ)} when the monotonic clock is zero (INITIAL_JIFFIES in linux/jiffies.h).
  *
  * @param hz the number of jiffies per second
  */

@@ -82,7 +82,7 @@ public final class NodeAbi {
         }
     }
 
-    /** The MAC address of a remote server in direct server return. Used only if the VIP also has a local server. */
+    /** The MAC of another host's server for a DSR VIP. Used only if this host also runs a server for that VIP. */
     public static final class ServerMac {
         public static final Layout LAYOUT = Layout.of("server_mac");
         public static final Field VIP = LAYOUT.field("vip");

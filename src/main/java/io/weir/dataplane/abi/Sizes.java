@@ -6,12 +6,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The sizes of the maps that depend on {@code :max-connections}. A flow record takes 64 bytes, or 128 for IPv6. The
- * flow table is larger than the connection limit: IPv4 connections fill at most a third of it, so that almost every
- * flow is in the first bucket searched, and IPv6 connections at most two thirds. The rest is for half-open flows.
+ * The sizes of the maps that depend on {@code :max-connections}. A flow record takes 64 bytes, or 128 for IPv6. At the
+ * connection limit, IPv4 flows fill about a third of the flow table, and IPv6 flows about two thirds. The free space
+ * holds half-open flows, and lets almost every IPv4 lookup succeed in its first bucket.
  *
  * @param totals whether to allocate packet and byte counters for every flow. If false and statistics are enabled later,
- *     only 65,536 flows get counters, and the other flows are counted as {@code no_memory}
+ *     only 65,536 flows get counters. Other flows are reported with the reason {@code no_memory}
  * @param shadows the maximum number of flows replicated from peers
  */
 public record Sizes(int maxConnections, boolean totals, int shadows) {
@@ -54,14 +54,14 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /**
-     * Returns the number of hash sets in the index of source ports. It depends only on the flow table's size, because
-     * both maps are replaced together. The minimum is enough for the TIME-WAIT ports of one busy target.
+     * Returns the number of hash sets in the index of source ports. The index is replaced only together with the flow
+     * table, so its size depends on that table's alone. The minimum holds the TIME-WAIT ports of one busy target.
      */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** Returns 3/4 of the connection limit. Above this count, flows that could be forged (UDP, DSR) stay half open. */
+    /** Returns 3/4 of the connection limit. Above it, new UDP and DSR flows, which can be spoofed, stay half open. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

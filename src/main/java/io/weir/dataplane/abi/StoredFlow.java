@@ -87,8 +87,9 @@ public final class StoredFlow {
     }
 
     /**
-     * Returns the target's address and port. The address family comes from the tunnel, if there is one. Pass 0 for a
-     * record of an earlier version, which has no tunnel field.
+     * Returns the target's address and port. If the flow has a tunnel, the tunnel determines the address family.
+     *
+     * @param tunnel the result of {@link #tunnel}; 0 for a record from an earlier version, which has no such field
      */
     public Flow.Peer target(int tunnel) {
         IpAddress.Family family = tunnel == 0 ? family() : Tunnel.family(tunnel);
@@ -100,7 +101,7 @@ public final class StoredFlow {
         if (family == IpAddress.Family.V4) {
             return new IpAddress(IpAddress.Family.V4, 0, get(word));
         }
-        int line = start | WAYS.width(); // IPv6 addresses are in the slot after the record
+        int line = start | WAYS.width(); // an IPv6 record fills two slots; the second has the full addresses
         return new IpAddress(
                 IpAddress.Family.V6,
                 whole.get(bucket, line, 0) << 32 | whole.get(bucket, line, 1),
@@ -157,12 +158,12 @@ public final class StoredFlow {
         return new TranslatedSource(new Flow.Peer(address, port), (mode & FlowAbi.MODE_HOST_SOURCE) != 0);
     }
 
-    /** Returns the flow's encoded {@link Tunnel}, or 0. The tunnel is in a union with {@code client_hop}. */
+    /** Returns the flow's encoded {@link Tunnel}, or 0. DSR flows store it in the field {@code client_hop}. */
     public int tunnel() {
         return (get(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) == 0 ? 0 : getInt(FlowAbi.Flow.CLIENT_HOP);
     }
 
-    /** Returns the TCP sequence translation of an SNI-routed flow. For all other flows, {@code scales} is 0. */
+    /** Returns the TCP sequence translation of an SNI-routed flow. Empty if {@code scales} is 0, as in other flows. */
     public static Optional<Flow.Splice> splice(int offset, int scales) {
         return scales == 0 ? Optional.empty() : Optional.of(new Flow.Splice(offset, scales));
     }

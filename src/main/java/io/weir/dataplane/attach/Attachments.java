@@ -131,10 +131,10 @@ public final class Attachments {
     }
 
     /**
-     * Replaces the programs of all attached hooks, each atomically. If the new programs use new maps, a reply must not
-     * reach an old program, which would not find a flow that a new program created. So the order is: interfaces that
-     * see only replies, then client-facing interfaces, and last the egress hooks, which handle replies that ingress
-     * missed.
+     * Replaces the programs of all attached hooks, each atomically. If the new programs use new maps, an old program
+     * cannot find the flows that they create. So the hooks that receive replies must be replaced first. The order is:
+     * target-facing interfaces, client-facing interfaces, and last the egress hooks, which only handle replies that
+     * ingress missed.
      *
      * @param listening the names of the client-facing interfaces
      * @param replaced called after each hook is replaced
@@ -249,8 +249,8 @@ public final class Attachments {
 
     /**
      * Reattaches the data path to each NIC whose properties have changed. After an MTU increase, a driver may drop
-     * packets that exceed an XDP buffer. Such a driver refuses XDP only at the next attach. Conversely, a NIC that
-     * refused XDP may now accept it.
+     * packets that exceed an XDP buffer. The driver reports the problem only by refusing the next XDP attach.
+     * Conversely, a NIC that refused XDP may now accept it.
      *
      * @param beforeDetach called with the interface's name before XDP is detached
      */
@@ -273,7 +273,7 @@ public final class Attachments {
                         }));
     }
 
-    /** If XDP is attached, only an MTU change matters. If not, any change may make the driver accept XDP. */
+    /** With XDP attached, only an MTU change needs a reattach. Without XDP, any change may make XDP possible. */
     private static boolean needsReattach(Nic before, Nic now, Optional<XdpMode> mode) {
         return mode.isPresent() ? before.mtu() != now.mtu() : !before.equals(now);
     }

@@ -25,14 +25,14 @@ public final class ModeChoice {
 
     private static final Logger LOG = LoggerFactory.getLogger(ModeChoice.class);
 
-    /** On these hypervisor buses, XDP sees incomplete checksums in packets from other virtual machines. */
+    /** The buses of Xen and Hyper-V virtual NICs. Packets from other VMs arrive on them with partial checksums. */
     private static final Set<String> SHARED = Set.of("xen", "vmbus");
 
     private ModeChoice() {}
 
     /**
      * @param wanted the configured mode
-     * @param hasMembers whether a bond has members; XDP on an empty bond would prevent NICs without XDP from joining
+     * @param hasMembers whether a bond has NICs. An empty bond gets TC, so that NICs without XDP can still join it
      * @return the mode and why it was chosen; the driver may still refuse {@code NATIVE}
      * @throws DataplaneException if the interface does not carry Ethernet frames
      */
@@ -66,7 +66,7 @@ public final class ModeChoice {
                 || link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK;
     }
 
-    /** Chooses the XDP program variant. Only a physical NIC delivers packets exactly as they were on the wire. */
+    /** Chooses the XDP program. Virtual interfaces need a variant that handles partial (offloaded) checksums. */
     static String program(NetworkLink link, XdpMode mode) {
         if (mode == XdpMode.GENERIC) {
             return BpfObjects.XDP_GENERIC;
@@ -96,7 +96,7 @@ public final class ModeChoice {
     }
 
     /**
-     * Loads the program before it is attached, so that a verifier error is not blamed on the driver.
+     * Loads the XDP program as a separate step, so that a verifier error is not reported as a refusal by the driver.
      *
      * @param wanted the configured mode
      * @return the chosen mode, or TC if the kernel refuses the program and the configured mode is {@code :auto}

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A rate-limited veth pair that delays packets by looping them, because a BPF program cannot queue packets. The pair
- * outlives the process, and {@code weir detach} removes it.
+ * Delays packets by sending them repeatedly through a rate-limited veth pair, because a BPF program cannot queue
+ * packets. The pair outlives the process, and {@code weir detach} removes it.
  */
 public final class PacketDelayLoop {
 

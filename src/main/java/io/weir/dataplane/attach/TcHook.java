@@ -22,8 +22,8 @@ import java.util.Set;
 public final class TcHook {
 
     /**
-     * The priority that identifies Weir's TC filters. Other programs are unlikely to use this value. One value is
-     * enough, because an interface has only one data path.
+     * The priority that identifies Weir's TC filters. Other programs are unlikely to use this value. All Weir instances
+     * can share it, because at most one of them attaches to an interface.
      */
     private static final int PRIORITY = 0x5765;
 

@@ -56,8 +56,8 @@ record XdpHook(PinDirectory pins, BpfObjects objects) {
     }
 
     /**
-     * Attaches XDP to an interface. The kernel refuses that while a device stacked on the interface has XDP, so such
-     * devices are detached first and reattached afterwards. TC handles their packets in between.
+     * Attaches XDP to an interface. The kernel refuses this while an upper device, such as the interface's bond, runs
+     * XDP. So the upper devices are detached first and reattached afterwards. Meanwhile, TC handles their packets.
      */
     void attach(HostLinks host, NetworkLink link, XdpMode mode) {
         Set<String> ours = interfaces();

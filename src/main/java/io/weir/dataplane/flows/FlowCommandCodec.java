@@ -70,7 +70,7 @@ public final class FlowCommandCodec {
         if (flow.directReturn().isPresent()) {
             FlowOrder.MODE.set(command, FlowAbi.MODE_DSR);
             FlowOrder.TUNNEL.set(command, Tunnel.of(flow.directReturn().get(), target.address()));
-            FlowOrder.SOURCE.set(command, FlowAbi.SOURCE_VIP); // as dsr_begin() in bpf/mode/dsr.h does
+            FlowOrder.SOURCE.set(command, FlowAbi.SOURCE_VIP); // must match dsr_begin() in bpf/mode/dsr.h
         }
         if (flow.source().isPresent()) {
             Flow.Peer source = flow.source().get().peer();

@@ -49,7 +49,7 @@ public final class FlowCommands implements AutoCloseable {
         batch.run();
     }
 
-    /** Asks the data path to delete flows. Deleting them from Java could count the end of a flow twice. */
+    /** Asks the data path to delete flows. Deleting from Java could race with a packet and count an end twice. */
     public void end(List<Flow> flows) {
         runAll(flows, (flow, command) -> {
             FlowCommandCodec.writeEnds(

@@ -49,7 +49,7 @@ record FlowEndpoints(MemorySegment struct) {
         return new Flow.Peer(Addresses.read(struct, address, family), port.getInt(struct));
     }
 
-    /** Reads a reason code from the struct that begins with this {@code flow_ends}. */
+    /** Reads a reason code from the enclosing struct, whose first member is this {@code flow_ends}. */
     Optional<Reason> reason(Field field) {
         return Optional.of(Reason.values()[field.getInt(struct)]).filter(reason -> reason != Reason.NONE);
     }

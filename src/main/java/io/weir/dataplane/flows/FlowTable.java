@@ -83,7 +83,7 @@ public final class FlowTable {
         }
     }
 
-    /** Returns the age of each proxy's oldest flow. Closing flows count, because their last packets need NAT. */
+    /** Returns the age of each proxy's oldest flow. Includes closing flows, whose last packets still need NAT. */
     public Map<Integer, Duration> oldestFlows() {
         long now = Counters.jiffies(maps.apply(MapShape.EXPIRY));
         Map<Integer, Duration> oldest = new HashMap<>();

@@ -9,7 +9,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Optional;
 
-/** Reads the packet and byte counts of flows, which are keyed by the flow's position in the table. Not thread-safe. */
+/** Reads the packet and byte counts of flows from a map, by each flow's index in the flow table. Not thread-safe. */
 public final class FlowTotals {
 
     private static final int RECENT_BYTES_BITS = 22;

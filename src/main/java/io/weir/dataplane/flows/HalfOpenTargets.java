@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Counts the half-open flows of each target. These flows are not counted as active, but can last as long as active
- * ones. An unanswered UDP flow has the full UDP timeout. A connection that was established while the table was full
- * also counts as half open, and has the timeout of established flows.
+ * Counts the half-open flows of each target. They are not counted as active, but can last just as long. For example, an
+ * unanswered UDP flow has the full UDP timeout. A connection that was established while the table was full stays half
+ * open, with the timeout of established flows.
  *
  * <p>The data path keeps a count for each target. Counting by proxy needs a table scan, which blocks the engine. So the
  * scan runs at most once a second, and less often for a large table. Not thread-safe.
@@ -46,8 +46,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Returns the number of half-open flows from one proxy to a target. The number comes from a flow table scan that is
-     * at most a second old. If the rate limit forbids a new scan, returns the target's total for all proxies.
+     * Returns the number of half-open flows from one proxy to a target, from a flow table scan at most a second old. If
+     * a new scan is due during the {@link #PAUSE} after a slow scan, returns the target's total for all proxies.
      */
     public long on(int proxy, int target) {
         if (on(target) == 0) {

@@ -25,13 +25,13 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * The map {@code persistence}, which binds clients to servers. A write from Java may overwrite a concurrent write by
- * the data path. The data path repairs that: at the next expiry scan, the affected flow stores its server again.
+ * The BPF map {@code persistence}, which binds clients to servers. A write from Java may overwrite a binding that the
+ * data path has just stored. The next expiry scan repairs this, by storing the binding again from the client's flow.
  *
  * @param clock the BPF clock, in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
-    /** An entry from a peer is backdated by this many jiffies, so that it is not mistaken for a local change. */
+    /** A peer's entry gets a change time this many jiffies in the past, so it does not look like a local change. */
     private static final int LONG_AGO = 1 << 24;
 
     @Override

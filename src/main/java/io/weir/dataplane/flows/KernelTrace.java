@@ -112,8 +112,8 @@ final class KernelTrace implements Inspection.Trace {
         int verdict = Trace.VERDICT.getInt(record);
         Optional<Reason> reason = ends.reason(Trace.REASON);
         int hook = Trace.HOOK.getInt(record);
-        // Two cases also count as forwarded: the data path replaced the packet with a response, or it passed the packet
-        // at egress, after which the kernel sends it.
+        // A packet also counts as forwarded if the data path replaced it with a response. So does a packet that the
+        // egress hook passed, because the kernel then sends it.
         Reason.Verdict defaultVerdict = verdict == DiagnosisAbi.TRACE_DROPPED
                 ? Reason.Verdict.DROPPED
                 : verdict == DiagnosisAbi.TRACE_SENT || hook == DiagnosisAbi.TRACE_EGRESS

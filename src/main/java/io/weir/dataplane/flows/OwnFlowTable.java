@@ -49,7 +49,7 @@ public final class OwnFlowTable implements OwnFlows {
         this.maps = maps;
         this.codec = new FlowCommandCodec(jiffies, proxies);
         this.counters = counters;
-        // Identify the table by the id of the targets map: ids are never reused, and this map survives a resize.
+        // The flow table's id comes from the targets map, which survives a resize. BPF map ids are never reused.
         this.table = boot() ^ maps.apply(MapShape.TARGETS).info().id();
     }
 
@@ -102,8 +102,8 @@ public final class OwnFlowTable implements OwnFlows {
     }
 
     /**
-     * Whether peers should hold a replica of the flow. A UDP flow that is idle past its timeout is excluded: peers
-     * received a close event for it, and receive an open event if it becomes active again.
+     * Whether peers should hold a replica of the flow. A UDP flow that has timed out is excluded, because peers were
+     * told that it closed. If the flow becomes active again, it is sent to them as a new flow.
      */
     private static boolean isSentToPeers(StoredFlow stored) {
         FlowState state = stored.state();

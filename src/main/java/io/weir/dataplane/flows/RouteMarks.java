@@ -49,7 +49,7 @@ public final class RouteMarks {
                 .map(splice -> names.get(mark.get(JAVA_LONG, 0) ^ Integer.toUnsignedLong(splice.offset())));
     }
 
-    /** After a migration, copies the SNI route of each flow to the flow's index in the new flow table. */
+    /** Copies each flow's SNI route after the flows were moved to a new flow table, where their indices differ. */
     public static void copy(Map<String, BpfMap> earlier, BpfObjects objects) {
         BpfMap from = earlier.get(MapShape.ROUTE_MARKS);
         BpfMap to = objects.maps().get(MapShape.ROUTE_MARKS);
@@ -74,7 +74,7 @@ public final class RouteMarks {
         }
     }
 
-    /** Finds a flow in the new table. Compares the TCP sequence offset too, as a newer flow may have the same ports. */
+    /** Finds a flow in the new table. A newer flow may reuse the ports, so the sequence offset must match too. */
     private static Optional<StoredFlow> copyOf(StoredFlow flow, FlowLookup table) {
         return table.find(
                 flow.client(), flow.vip(), Protocol.TCP, copy -> copy.splice().equals(flow.splice()));

@@ -99,8 +99,8 @@ final class ShadowOwners {
     }
 
     /**
-     * Stores the id of the peer's flow table. Does nothing if the peer can get no number, because none of its flows are
-     * stored in that case.
+     * Stores the id of the peer's flow table. Does nothing if all peer numbers are taken. Without a number, none of the
+     * peer's flows are stored either.
      */
     void noteTable(NodeId owner, long table) {
         number(owner).ifPresent(number -> write(number, owner, table));

@@ -40,7 +40,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     private boolean hasAskedForPortIndex;
 
     /**
-     * Takes over the replicated flows that an earlier process stored, and drops those whose peer is unknown.
+     * Opens the table. Flows that an earlier process replicated are kept if their peer is known, and dropped otherwise.
      *
      * @param objects the loaded programs, which must outlive this object
      * @param createPortIndex called before the first flow with a translated source port is stored
@@ -102,7 +102,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
                     switch (result) {
                         case FlowCommandAbi.ORDER_KEPT -> kept.add(flow);
                         case FlowCommandAbi.ORDER_REFUSED -> refused.add(flow);
-                        // another peer has a newer flow on these ports
+                        // Not stored: another peer owns a newer connection from the same client port.
                         case FlowCommandAbi.ORDER_OUTDATED -> {}
                         default -> {
                             stored[0]++;
@@ -131,7 +131,7 @@ public final class ShadowTable implements Shadows, AutoCloseable {
         OptionalInt owner = owners.known(from);
         OptionalInt newOwner = owners.number(to);
         if (owner.isEmpty() || newOwner.isEmpty()) {
-            return; // The flows stay assigned to the old peer until the next full synchronization with that peer.
+            return; // The flows keep their old owner until this node next synchronizes fully with that owner.
         }
         commands.runAll(flows, (flow, command) -> {
             codec.write(command, FlowCommandAbi.ORDER_TURN, owner.getAsInt(), flow, sources);
@@ -222,8 +222,8 @@ public final class ShadowTable implements Shadows, AutoCloseable {
     }
 
     /**
-     * Leaves the replicated flows in the kernel. The data path takes one over when a packet for it arrives, even while
-     * no process runs, and the next process reuses them.
+     * Closes this object, but leaves the replicated flows in the kernel for the next process. Even while no process
+     * runs, the data path takes over a replicated flow when a packet for that flow arrives.
      */
     @Override
     public void close() {

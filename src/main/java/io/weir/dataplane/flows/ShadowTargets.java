@@ -31,7 +31,10 @@ public final class ShadowTargets implements AutoCloseable {
     private final TargetTable targets;
     private final LongSupplier nanos;
 
-    /** The targets that no replicated flow uses. Used targets are not stored, as peers could name any number. */
+    /**
+     * The targets that no replicated flow uses. The used targets are not stored instead, because the peers' flows can
+     * name any number of targets.
+     */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 
     private Optional<Thread> walk = Optional.empty();
@@ -40,7 +43,7 @@ public final class ShadowTargets implements AutoCloseable {
 
     /**
      * @param maps looks up a map by name; the caller closes the maps
-     * @param targets the targets to check; a target that is added after a scan counts as used
+     * @param targets the targets to check. A target that was added after the last scan is assumed to be in use
      * @param nanos a monotonic clock
      */
     public ShadowTargets(Function<String, BpfMap> maps, TargetTable targets, LongSupplier nanos) {
@@ -49,7 +52,7 @@ public final class ShadowTargets implements AutoCloseable {
         this.nanos = nanos;
     }
 
-    /** Whether a replicated flow used this target at the last scan. Returns true if there is no recent scan. */
+    /** Whether a replicated flow used this target at the last scan. Without a recent scan, assumes that one does. */
     public synchronized boolean has(int target) {
         if (FlowCommandAbi.ShadowState.ALL.get(maps.apply(MapShape.SHADOW_STATE).get(0)) == 0) {
             return false;

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Explains why a data path is not visible to this process, using the {@link HostRecord} files of the host. */
+/** Explains why this process cannot find a data path. Uses the {@link HostRecord} files, which record pin paths. */
 public final class DataPathLocations {
 
     private static final Path NAMED = Path.of("/run/netns");
@@ -59,8 +59,8 @@ public final class DataPathLocations {
     }
 
     /**
-     * Returns the command that enters the network namespace with this cookie, if the namespace is named or is the
-     * initial one.
+     * Returns the nsenter command for the network namespace with this cookie (the kernel's id for a namespace). Only
+     * the initial namespace and those in /run/netns are searched.
      */
     static Optional<String> namespace(String cookie) {
         return Stream.concat(Stream.of(FIRST), PinDirectory.children(NAMED).stream())

@@ -14,13 +14,13 @@ import java.util.zip.CRC32;
 public enum DelayInterfaces {
     FRAGMENTS(0),
     TICK(2),
-    /** A pair that stays down, and serves as the input interface of {@code fib_lookup} in {@code next_hop.h}. */
+    /** A pair that stays down. Route lookups use it if the real incoming interface has IP forwarding disabled. */
     ROUTES(4);
 
     /** The entry type under which {@link HostRecord} lists these interfaces. */
     static final String KIND = "waiting-line";
 
-    /** The queue limit, which is never reached: at most 512 fragments of at most 64 KiB are queued. */
+    /** The queue's size limit. It is never reached, as at most 512 IP fragments of up to 64 KiB each are queued. */
     private static final int QUEUE_BYTES = 64 << 20;
 
     /** The suffix of the first interface's name. The second interface's suffix is one higher. */
@@ -37,8 +37,8 @@ public enum DelayInterfaces {
     }
 
     /**
-     * Creates and records the veth pair with IP forwarding enabled on its first interface, unless such a pair exists.
-     * Returns the index of the first interface.
+     * Returns the index of the veth pair's first interface, which has IP forwarding enabled. If that interface is
+     * missing or does not forward, the pair is first created anew and added to {@code record}.
      */
     public int openForwarding(HostRecord record) {
         String name = name(record, number);

@@ -85,7 +85,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 .collect(Collectors.toSet());
     }
 
-    /** Returns the index of the bond that the interface is a member of, or 0. Members run the bond's programs. */
+    /** Returns the index of the interface's bond, or 0 if it has none. A bond's BPF programs run on its members. */
     public int bond(NetworkLink link) {
         return Optional.ofNullable(links.get(link.master()))
                 .filter(master -> master.isKind(BOND))

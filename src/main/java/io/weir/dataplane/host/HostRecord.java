@@ -33,7 +33,7 @@ public final class HostRecord {
 
     private static final Path DIRECTORY = OwnFiles.RUN.resolve("data-paths");
 
-    /** The file size limit. A record with thousands of interfaces needs only a tenth of it. */
+    /** The maximum size of the file. Even thousands of interfaces need only a tenth of this size. */
     private static final int MAX_BYTES = 16 << 20;
 
     /** Matches a valid interface name. It excludes "/", "." and "..", because names are used in paths. */
@@ -73,7 +73,7 @@ public final class HostRecord {
         }
     }
 
-    /** Validates an entry from the file, because Weir undoes the recorded changes with root privileges. */
+    /** Validates an entry from the file. A forged entry is dangerous, because undoing an entry runs as root. */
     private boolean isPossible(Entry entry) {
         boolean isPossible = switch (entry.kind()) {
             case NAMESPACE -> entry.subject().matches("[0-9]{1,20}");

@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The sets of maps under a pin path, each in a directory. The name consists of the ABI's hash and the set's state, so a
- * new process can finish an interrupted migration. The right column shows what the new process does:
+ * The sets of pinned BPF maps, one directory per set. A directory's name is the hash of the map layouts (the ABI) and
+ * the set's state. From these names, a new process finishes an interrupted migration, as the right column shows:
  *
  * <pre>
  * HASH_making  not complete: no attached program uses it                  → removed
@@ -54,7 +54,7 @@ public final class MapSets {
                 .or(() -> Optional.of(active()).filter(Files::isDirectory));
     }
 
-    /** Returns the other map directories that may hold flows. Other ABIs and interrupted migrations leave them. */
+    /** Returns the other map directories that may hold flows, left by another ABI or an interrupted migration. */
     public List<Path> others() {
         Optional<Path> own = own();
         return sets().stream()

@@ -26,7 +26,7 @@ public final class NextHopNeighbours {
     /** Marks Weir's entries, as {@code proto 119} in {@code ip neighbour}. No routing daemon uses this number. */
     static final int PROTOCOL = 119;
 
-    /** Neighbours are probed again after this time, so that a changed MAC address is noticed within 30 seconds. */
+    /** The age at which a neighbour is probed. With a scan every 15 s, a new MAC address is noticed within 30 s. */
     private static final int MAX_AGE_SECONDS = 12;
 
     private static final Logger LOG = LoggerFactory.getLogger(NextHopNeighbours.class);
@@ -34,7 +34,7 @@ public final class NextHopNeighbours {
     private final HostRecord record;
     private final Set<NextHop> refused = new HashSet<>();
 
-    /** The next hops that {@link #keep} last kept resolved. The first call of that method adopts existing entries. */
+    /** The next hops that the last call of {@link #keep} kept resolved. The first call adopts Weir's old entries. */
     private Set<NextHop> kept = Set.of();
 
     private boolean isFirst = true;

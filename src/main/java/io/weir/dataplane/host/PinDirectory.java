@@ -25,7 +25,7 @@ public final class PinDirectory {
 
     private static final String LINKS = "links";
 
-    /** The marker for attached TC filters. It is named like a link, with a hook name that no version uses. */
+    /** Marks that TC filters are attached. The name has the form of a pinned link's name, but matches no real link. */
     private static final String FILTERS = "tc-filters@clsact";
 
     private final Path root;
@@ -38,16 +38,16 @@ public final class PinDirectory {
         return root;
     }
 
-    /** Whether a data path is attached to any interface. The script {@code weir-ready} makes the same test. */
+    /** Whether a data path is attached to any interface. Must agree with the check in the script weir-ready. */
     public boolean hasLinks() {
         String[] links = root.resolve(LINKS).toFile().list((_, name) -> name.contains("@"));
         return links != null && links.length > 0;
     }
 
     /**
-     * Creates the directories. Refuses a directory that belongs to another user, because any user can create
-     * directories in a BPF file system. Other users may list only {@code links}, because the script {@code weir-ready}
-     * must read it.
+     * Creates the directories. Any user can create directories in a BPF file system, so a directory that another user
+     * owns is refused. All users may list {@code links}, which the script {@code weir-ready} reads. Only the owner may
+     * list the other directories.
      */
     public void prepare() {
         requireUsable();
@@ -176,7 +176,7 @@ public final class PinDirectory {
         return !Files.isDirectory(pin);
     }
 
-    /** Whether this user may remove the pin path. A service user cannot if only root may write the parent. */
+    /** Whether this user may remove the pin directory, which requires write permission on its parent. */
     private boolean isRemovable() {
         Path parent = root.getParent();
         return parent != null && Files.isWritable(parent);

@@ -41,8 +41,8 @@ final class RedirectSupport {
             "cpsw");
 
     /**
-     * The tun driver accepts redirected frames even without an XDP program. The veth driver is treated as unsupported,
-     * because it needs XDP or GRO on the peer interface, and that cannot be queried.
+     * The tun driver accepts redirected frames even without an XDP program. In contrast, veth needs XDP or GRO on the
+     * other end of the pair. That cannot be queried, so veth is treated as unsupported.
      */
     private static final String TUN = "tun";
 

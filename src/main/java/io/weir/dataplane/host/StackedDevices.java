@@ -61,8 +61,8 @@ public final class StackedDevices {
     }
 
     /**
-     * Restores {@code route_localnet} on keepalived's macvlans above an interface. Call this before detaching the data
-     * path from the interface.
+     * Restores the original {@code route_localnet} sysctl of the macvlans that keepalived created on an interface. Call
+     * this before detaching the data path, which protects these macvlans from spoofed loopback addresses.
      */
     public List<String> closeLocalnet(String name) {
         return above(Set.of(name))
@@ -77,9 +77,9 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether the device is a macvlan of keepalived. Only these devices may get {@code route_localnet}: they are in
-     * private mode, so all their packets have passed the data path, which drops spoofed ones. A bridge also receives
-     * packets from its other ports, and other macvlans receive packets from their siblings.
+     * Whether keepalived created this device as a macvlan. {@code route_localnet} is safe only if all of a device's
+     * packets pass the data path, which drops spoofed ones. That holds for keepalived's macvlans, which are in private
+     * mode. A bridge also receives packets from its other ports, and other macvlans receive them from their siblings.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);

@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Changes the sysctls that the data path needs, and restores them on detach unless another data path still needs them.
- * BPF programs can use the routing table only for interfaces with forwarding enabled, and 127.0.0.0/8 can be reached
- * from outside only with {@code route_localnet}.
+ * Changes the sysctls that the data path needs, and restores them on detach. A host can run several data paths, so each
+ * one records the original values, and the last to detach restores them. BPF route lookups need forwarding enabled on
+ * the interface. Packets from other hosts need {@code route_localnet} to reach 127.0.0.0/8.
  */
 public final class Sysctls {
 
@@ -49,9 +49,9 @@ public final class Sysctls {
     }
 
     /**
-     * Enables IPv6 forwarding on this interface. The kernel also requires {@code conf/all/forwarding}. Writing that
-     * sysctl changes every interface, so the previous value of each is recorded. Note that a forwarding interface
-     * ignores router advertisements unless {@code accept_ra} is 2.
+     * Enables IPv6 forwarding on this interface, and also {@code conf/all/forwarding}, which the kernel requires.
+     * Writing {@code conf/all} overwrites the value of every interface, so all previous values are recorded first. Note
+     * that a forwarding interface ignores router advertisements unless {@code accept_ra} is 2.
      */
     public List<String> forwardIpv6(String interfaceName) {
         if (!Files.isDirectory(ROOT.resolve("ipv6"))) {
@@ -83,10 +83,7 @@ public final class Sysctls {
         }
     }
 
-    /**
-     * Returns the original IPv6 sysctl values from the records of other data paths. Every data path keeps a copy,
-     * because whichever data path is detached last must restore the values.
-     */
+    /** Returns the original IPv6 sysctl values that other Weir data paths on this host have recorded. */
     private List<HostRecord.Entry> inherited() {
         return record.others().stream()
                 .flatMap(other -> other.entries(KIND).stream())
@@ -95,8 +92,8 @@ public final class Sysctls {
     }
 
     /**
-     * Allows packets from this interface to reach loopback addresses. Also sets {@code arp_announce}: otherwise the ARP
-     * request for a reply would have 127.0.0.1 as its sender, and neighbours would ignore it.
+     * Allows packets from this interface to reach loopback addresses. Also sets {@code arp_announce}. Without it, a
+     * reply from 127.0.0.1 would trigger an ARP request with the sender 127.0.0.1, which neighbours ignore.
      */
     public List<String> routeLocalnet(String interfaceName) {
         String localnet = "ipv4/conf/" + interfaceName + LOCALNET;
@@ -105,8 +102,8 @@ public final class Sysctls {
     }
 
     /**
-     * Restores {@code route_localnet}. Call this before detaching the data path, because only the data path blocks
-     * outside packets to loopback addresses.
+     * Restores {@code route_localnet}. Call this before detaching the data path. While the sysctl is on, only the data
+     * path keeps other hosts from sending packets directly to this host's loopback addresses.
      *
      * @param interfaceName the interface, or empty for all interfaces
      */
@@ -133,8 +130,8 @@ public final class Sysctls {
     }
 
     /**
-     * Creates an interface with forwarding enabled. The interface inherits IPv6 forwarding from {@code conf/default},
-     * because enabling it afterwards would make the kernel drop all default routes learned from router advertisements.
+     * Creates an interface with forwarding enabled. Enabling IPv6 forwarding on an existing interface makes the kernel
+     * drop all default routes learned from router advertisements. So it is inherited from {@code conf/default} instead.
      */
     static void createForwarding(String interfaceName, Runnable create) {
         HostLock.holding(() -> {
@@ -180,7 +177,7 @@ public final class Sysctls {
                 : List.of();
     }
 
-    /** Whether the entry names a setting that Weir changes, and has a valid value: an integer or a list of ports. */
+    /** Whether a recorded entry names a sysctl that Weir changes, with a valid value: an integer or a port list. */
     static boolean isPossible(HostRecord.Entry entry) {
         return entry.subject().equals(RESERVED_PORTS)
                 ? entry.before().matches("[0-9,-]*")
@@ -242,8 +239,8 @@ public final class Sysctls {
     }
 
     /**
-     * If another data path has changed the sysctl, copies the original value from that data path's record, because this
-     * data path may be the last to be detached.
+     * Copies a sysctl's original value from the record of another Weir data path on this host, if there is one. Every
+     * data path needs the value, because the last one to detach restores it.
      */
     private void inherit(String path) {
         record.others().stream()
@@ -272,7 +269,7 @@ public final class Sysctls {
 
     private static void write(String path, String value) {
         try {
-            // Add a newline, because the kernel would ignore a write of zero bytes.
+            // The value may be empty, and the kernel ignores a write of zero bytes. So always add a newline.
             Files.writeString(ROOT.resolve(path), value + "\n");
         } catch (IOException failed) {
             throw refused(path, failed);

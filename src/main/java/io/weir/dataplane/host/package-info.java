@@ -1,5 +1,5 @@
 /**
- * Checks and changes the host for a data path: kernel version, pins, interfaces, neighbours and kernel settings. Each
- * change is recorded, so that it can be undone after a crash. Does not deal with programs or the contents of maps.
+ * Prepares the host for the data path: checks the kernel version, and manages BPF pins, interfaces, neighbours and
+ * sysctls. Each change is recorded, so that it can be undone after a crash. Does not load programs or fill maps.
  */
 package io.weir.dataplane.host;

@@ -64,7 +64,7 @@ final class AccessLists {
     /**
      * Removes all access lists except the given ones.
      *
-     * @param isComplete whether this process knows every list in the map; if not, the map is always scanned
+     * @param isComplete false if the map may hold lists that this process does not know, which forces a scan of the map
      */
     void retain(Set<Long> used, boolean isComplete) {
         if (written.retainAll(used) || !isComplete) {

@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The loaded data path: the programs of all objects with one shared set of maps. Does not attach or pin anything, and
- * closing it does not affect attached programs or pins. Not thread-safe, except for {@link #close}, which waits for
- * programs that are being loaded.
+ * The loaded data path: the programs of all BPF object files, which share one set of maps. This class neither attaches
+ * nor pins anything, and closing it leaves attached programs and pins intact. Only {@link #close} is thread-safe. It
+ * waits for programs that are still being loaded.
  */
 public final class BpfObjects implements AutoCloseable {
 
@@ -49,7 +49,7 @@ public final class BpfObjects implements AutoCloseable {
 
     private static final String XDP_OBJECT = "weir_xdp";
 
-    /** The programs of these objects are loaded on demand, as verification is slow and a host needs few of them. */
+    /** The BPF objects whose programs are loaded on demand. Loading is slow, and a host needs only a few of them. */
     private static final Set<String> ON_DEMAND = Set.of(XDP_OBJECT, HELLO_OBJECT);
 
     private static final Map<String, List<String>> PROGRAMS = Map.of(
@@ -183,8 +183,8 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Starts the BPF timer that removes expired flows. Call this after every load, because a running timer keeps
-     * calling the old program.
+     * Starts the BPF timer that removes expired flows. Call this after every load. Until then, a timer that is already
+     * running keeps calling the previously loaded program.
      *
      * @throws KernelException if the timer cannot be started
      */

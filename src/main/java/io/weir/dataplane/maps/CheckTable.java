@@ -17,8 +17,8 @@ import java.util.Optional;
 public record CheckTable(BpfMap checks) {
 
     /**
-     * Makes the data path deliver the next connection from this local port to the VIP on the target, as it delivers a
-     * client's connection. See {@code bpf/output/check.h}.
+     * Registers a health check that will connect from {@code ownPort} to the target. The data path rewrites the check's
+     * destination to the VIP, and delivers it like a client's connection. See {@code bpf/output/check.h}.
      *
      * @param client the address that the target replies to, if the target and the VIP have different address families
      */

@@ -40,7 +40,7 @@ public final class ConfigTables implements AutoCloseable {
 
     /**
      * @param maps looks up a map by name; the caller closes the maps
-     * @param sourcesOfFlows supplies the keys in the map {@code sources} that existing flows use
+     * @param sourcesOfFlows returns the full-NAT source addresses that flows use, as keys of the map {@code sources}
      */
     public ConfigTables(Function<String, BpfMap> maps, Supplier<Set<Integer>> sourcesOfFlows) {
         this.sources = new SourceTable(maps, () -> usedSources(sourcesOfFlows.get()));
@@ -62,8 +62,8 @@ public final class ConfigTables implements AutoCloseable {
     }
 
     /**
-     * Writes the data that is derived from other maps: the targets' addresses, and the VIP filter unless an earlier
-     * process has written it. Only the process that owns the maps may call this.
+     * Writes the map contents that are derived from other maps: the set of target addresses, and the {@link VipFilter}.
+     * A filter from an earlier process is kept. Only the process that owns the maps may call this.
      *
      * @param addFlows adds the VIPs of existing flows to a new filter, because flows outlive their listeners
      */

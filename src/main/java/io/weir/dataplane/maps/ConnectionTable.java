@@ -59,7 +59,7 @@ final class ConnectionTable {
             connections.forEach((key, value) -> {
                 boolean gone = !knownProxies.contains(TargetAbi.ConnectionKey.PROXY.getInt(key))
                         || !knownTargets.contains(TargetAbi.ConnectionKey.TARGET.getInt(key));
-                // Keep an entry that still has connections, because the data path decrements it when they end.
+                // Keep counters that are above 0, because the data path decrements them when the connections end.
                 if (gone
                         && Counters.sum(connections, value, TargetAbi.ConnectionCounts.ACTIVE, 0) <= 0
                         && Counters.sum(connections, value, TargetAbi.ConnectionCounts.OPEN, 0) <= 0) {

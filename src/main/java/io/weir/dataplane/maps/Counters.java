@@ -267,8 +267,8 @@ public final class Counters implements DataPathCounts {
     }
 
     /**
-     * Reads the fill level of the flow table for the metric {@code lb_table_entries}, which counts an established flow
-     * as two entries. The number of half-open flows comes from the last expiry scan, and is a few seconds old.
+     * Reads the flow table's usage for the metric {@code lb_table_entries}. That metric counts an established flow as
+     * two entries. The number of half-open flows is a few seconds old, because it comes from the last expiry scan.
      */
     @Override
     public Map<String, Table> tables() {

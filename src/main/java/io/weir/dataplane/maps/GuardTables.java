@@ -34,7 +34,7 @@ public final class GuardTables {
         this.links = links;
     }
 
-    /** Makes the map match the targets that an earlier process left in the data path. */
+    /** At startup, sets {@code target_hosts} to the addresses of the targets that the previous process installed. */
     void begin(Map<Integer, Endpoint> known) {
         known.forEach(this::put);
         Set<IpAddress> present = hosts();

@@ -119,7 +119,10 @@ public final class HostTables {
         return ours.contains(owner.name());
     }
 
-    /** Writes the local MAC addresses. If interfaces share a cache slot, prefers one that runs Weir's XDP program. */
+    /**
+     * Writes the host's MAC addresses to {@code local_macs}, and to a small cache that is indexed by interface. If two
+     * interfaces map to the same cache slot, one that runs Weir's XDP program gets the slot.
+     */
     private void writeLocalMacs(HostLinks host, Set<String> ours) {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
         long[] slots = new long[NodeAbi.Settings.LOCAL_MACS.count()];
@@ -135,7 +138,7 @@ public final class HostTables {
                 slots[slot] = NodeAbi.localMacKey(link.index(), link.mac());
             }
             boolean isSpecial = host.bond(link) != 0 || (host.flags(link) & NodeAbi.LINK_UNTAGS) != 0;
-            special |= isSpecial ? 1 << link.index() : 0; // sets bit (index % 32)
+            special |= isSpecial ? 1 << link.index() : 0; // sets bit (index % 32): an int shift wraps at 32
         }
         replace(localMacs, wanted);
         try (SettingsTable table = new SettingsTable(settings)) {

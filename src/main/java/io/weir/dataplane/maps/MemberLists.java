@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The map {@code members}, which lists the targets of each Maglev table. See {@code bpf/select/members.h}. A list has
- * two counts, then the active targets, then the draining targets that keep their UDP flows. If there is room, the
- * weights of the active targets follow.
+ * The map {@code members}, which lists the targets of each Maglev table. See {@code bpf/select/members.h}. A list holds
+ * the number of active targets, the number of draining targets, and then those targets in the same order. Draining
+ * targets are listed because they keep their UDP flows. If there is room, the weights of the active targets follow.
  */
 final class MemberLists implements AutoCloseable {
 

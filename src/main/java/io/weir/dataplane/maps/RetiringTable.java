@@ -12,10 +12,10 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** The map {@code retiring_links}: interfaces that stay attached only for connections of removed listeners. */
+/** The map {@code retiring_links}: interfaces whose listeners were removed, but which still have connections. */
 record RetiringTable(BpfMap map) {
 
-    /** Each interface has one entry with this proxy number. The data path reads only these entries. */
+    /** The proxy number of a marker entry that each listed interface has. The data path looks up only the markers. */
     private static final int NO_PROXY = 0;
 
     private record Key(int interfaceIndex, int proxy) {

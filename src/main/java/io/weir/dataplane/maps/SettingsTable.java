@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
  */
 public final class SettingsTable implements AutoCloseable {
 
-    /** How long an idle flow is kept if the table has room, following REQ-5 of RFC 5382 (TCP) and RFC 4787 (UDP). */
+    /** How long an idle flow is kept if the flow table has room. See REQ-5 in RFC 5382 (TCP) and RFC 4787 (UDP). */
     private static final Duration TCP_RETENTION = Duration.ofMinutes(124);
 
     private static final Duration UDP_RETENTION = Duration.ofMinutes(2);
@@ -42,8 +42,8 @@ public final class SettingsTable implements AutoCloseable {
     /**
      * Writes the settings that the data path needs before its first packet.
      *
-     * @param buckets the flow table's actual number of buckets. If it differs from {@code sizes}, the existing
-     *     connection limits are kept
+     * @param buckets the flow table's actual number of buckets. If {@code sizes} asks for another number, the table has
+     *     a different capacity, so its stored connection limits are kept
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(NodeAbi.Settings.HZ, jiffies.hz());
@@ -69,8 +69,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Sets the flow count above which new UDP flows stay half open. When the table reaches two thirds of this count,
-     * the data path starts to remove flows that are idle past their timeout.
+     * Sets the high watermark. When the table has this many flows, new UDP flows are no longer confirmed. From two
+     * thirds of this count, the data path removes flows as soon as their idle timeout has passed.
      */
     public void writeHighWatermark(int flows) {
         write(NodeAbi.Settings.HIGH_WATERMARK, flows);
@@ -82,15 +82,15 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Pauses the removal of expired flows for {@link NodeAbi#EXPIRY_PAUSE_SECONDS}, or until {@link #resumeExpiry}. The
-     * data path would ignore a longer pause.
+     * Pauses the removal of expired flows until {@link #resumeExpiry} is called. The pause ends by itself after
+     * {@link NodeAbi#EXPIRY_PAUSE_SECONDS}, which is the longest pause that the data path accepts.
      *
      * @param now the current time in jiffies
      */
     public void pauseExpiry(long now, Jiffies jiffies) {
         write(
                 NodeAbi.Settings.EXPIRY_PAUSED_UNTIL,
-                now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1 | 1); // 0 would mean "not paused"
+                now + (long) NodeAbi.EXPIRY_PAUSE_SECONDS * jiffies.hz() - 1 | 1); // "| 1" avoids 0 (not paused)
     }
 
     /** @param jiffies the time at which tracing stops, or 0 to stop it now */
@@ -142,8 +142,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Reads the parameters that are stored in the settings. The guarded interfaces, the retiring interfaces and the
-     * targets' limits are left empty, because they are in other maps.
+     * Reads the parameters from the map {@code settings}. The components {@code guarded}, {@code retiring} and
+     * {@code maxConnections} of the result are empty, because other maps store them.
      */
     public Image.Parameters parameters(Jiffies jiffies) {
         long flags = read(NodeAbi.Settings.FLAGS);
@@ -233,7 +233,7 @@ public final class SettingsTable implements AutoCloseable {
         return read(NodeAbi.Settings.PORT_SETS) != 0;
     }
 
-    /** Sets the range of source ports. The range wraps around from 65535 to 1024. */
+    /** Sets the source ports for NAT: {@code count} ports from {@code first}. Port 65535 is followed by 1024. */
     public void writeSourcePorts(int first, int count) {
         write(NodeAbi.Settings.PORTS_FIRST, first);
         write(NodeAbi.Settings.PORTS_COUNT, count);
@@ -254,9 +254,9 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.ROUTE_INTERFACE, interfaceIndex);
     }
 
-    /** Adds an address to the VIP filter. Addresses are never removed, because flows outlive their listeners. */
+    /** Adds an address to the {@link VipFilter}. It stays there, because flows can outlive their listener. */
     void addToVipFilter(Optional<IpAddress> address) {
-        // Lock the class, because the replication thread updates the filter through another instance.
+        // The lock must cover all instances: the replication thread updates the filter with its own SettingsTable.
         synchronized (SettingsTable.class) {
             VipFilter filter = vipFilter();
             filter.add(address);

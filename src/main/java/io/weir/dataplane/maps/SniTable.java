@@ -20,7 +20,7 @@ final class SniTable {
     private final BpfMap counts;
     private final Supplier<Set<Integer>> proxies;
 
-    /** Whether counters of removed proxies may exist. True at first, because an earlier process may have crashed. */
+    /** Whether removed proxies may still have counters. Starts as true, in case a crash prevented the cleanup. */
     private boolean mayHaveOrphans = true;
 
     /** @param proxies supplies the numbers of the proxies that have a listener */
@@ -53,14 +53,14 @@ final class SniTable {
     }
 
     /**
-     * Defers the cleanup of counters until a route is next written. A configuration change first removes listeners and
-     * then their routes, so one cleanup covers all the removed listeners.
+     * Records that a listener was removed. Its proxy's counters are deleted at the next change of an SNI route. A
+     * configuration change removes all listeners before their routes, so one cleanup covers all of them.
      */
     void noteListenerGone() {
         mayHaveOrphans = true;
     }
 
-    /** Deletes the counters of removed proxies, because a restart may give their numbers to other proxies. */
+    /** Deletes the counters of removed proxies. After a restart, a new proxy with the same number would get them. */
     void forgetOrphans() {
         if (!mayHaveOrphans) {
             return;

@@ -31,7 +31,7 @@ import java.util.stream.IntStream;
  */
 public final class SourceTable {
 
-    /** An address keeps its number for at least this long, because the caller may not have stored the number yet. */
+    /** A number is not reused this soon after it was handed out, because the caller may not have stored it yet. */
     private static final long GRACE_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final BpfMap sources;
@@ -42,7 +42,7 @@ public final class SourceTable {
 
     /**
      * @param maps looks up a map by name; the caller closes the maps
-     * @param used supplies the numbers that flows, listeners and targets use; called only when no number is free
+     * @param used supplies the address numbers that flows, listeners or targets still use; called only if none is free
      */
     public SourceTable(Function<String, BpfMap> maps, Supplier<Set<Integer>> used) {
         this.sources = maps.apply(MapShape.SOURCES);
@@ -58,7 +58,7 @@ public final class SourceTable {
         this(maps, () -> IntStream.range(0, FlowAbi.SOURCE_VIP).boxed().collect(Collectors.toSet()));
     }
 
-    /** Returns a cached lookup of addresses by number. Not thread-safe. Use it for one scan, as numbers are reused. */
+    /** Returns a caching number-to-address lookup. Not thread-safe. Numbers are reused, so discard it after a scan. */
     public static IntFunction<IpAddress> reader(Function<String, BpfMap> maps) {
         Map<Integer, IpAddress> known = new HashMap<>();
         Function<Integer, IpAddress> read = number ->

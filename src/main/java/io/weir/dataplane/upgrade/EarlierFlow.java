@@ -40,8 +40,8 @@ public record EarlierFlow(
         Translation translation) {
 
     /**
-     * The fields of {@code struct flow} for full NAT, direct server return and the PROXY protocol. The number of the
-     * source address stays valid after a migration, because the map of source addresses is copied too.
+     * The fields of {@code struct flow} for full NAT, direct server return and the PROXY protocol. {@code source} is an
+     * index into the map of source addresses. An upgrade copies that map too, so the index stays valid.
      */
     public record Translation(int mode, int source, int sourcePort, long firstSequence, int tunnel) {
 

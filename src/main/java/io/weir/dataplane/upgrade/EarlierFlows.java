@@ -5,10 +5,10 @@ import io.weir.dataplane.host.MapSets;
 import io.weir.model.Flow;
 import java.util.function.Consumer;
 
-/** The flows in the maps of an earlier data path. */
+/** Reads the flows from the BPF maps of the data path that an upgrade replaces. */
 interface EarlierFlows {
 
-    /** A reader without flows, used when the earlier flow table is reused and nothing needs copying. */
+    /** An empty reader. It is used when the new data path shares the old flow table, so no flows need copying. */
     EarlierFlows NONE = new EarlierFlows() {
         @Override
         public void each(Consumer<EarlierFlow> consumer) {}
@@ -22,7 +22,7 @@ interface EarlierFlows {
     /** Visits the flows in all states, except for flows replicated from peers. */
     void each(Consumer<EarlierFlow> consumer);
 
-    /** Whether the earlier maps still contain an established flow. Returns true if that cannot be determined. */
+    /** Whether the pre-upgrade maps still hold this flow as established. Returns true if that is unknown. */
     boolean has(Flow.Peer client, Flow.Peer vip, int protocol);
 
     /** Chooses the reader for the version that created these maps, which is recognised by the maps' names. */

@@ -46,7 +46,7 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
         pins.sets().tidy();
         Sizes sizes = Sizes.of(settings);
         if (pins.sets().isInterrupted()) {
-            // First finish the interrupted migration with the existing map sizes. The load below then resizes the maps.
+            // Finish an interrupted migration to new maps at the existing sizes. The second load then resizes the maps.
             load(pins, settings, Set.of(), record, how).close();
         }
         return load(pins, settings, replaced(pins, sizes), record, how);
@@ -96,8 +96,8 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
         });
         own.values().forEach(BpfMap::close);
         if (replaced.contains(MapShape.FLOWS)) {
-            // Also replace the maps that depend on the flow table. These include the counters, because flows begin and
-            // end in both the old and the new table during the migration.
+            // Also replace the maps that depend on the flow table. These include the counters: during the migration,
+            // flows begin and end in both the old and the new table, so each table needs its own counts.
             replaced.addAll(Set.of(
                     MapShape.TOTALS,
                     MapShape.PORT_INDEX,

@@ -37,7 +37,7 @@ final class MapCopy {
     /**
      * Prepares a copy. Returns empty if the two maps are not compatible.
      *
-     * @param sameAbi whether the layouts are equal, so that fields need not be matched by name
+     * @param sameAbi whether both maps have the same struct layouts. If not, fields are matched by name
      * @param skipped the names of the value fields that are not copied
      */
     static Optional<MapCopy> between(
@@ -96,7 +96,7 @@ final class MapCopy {
         }
     }
 
-    /** Copies counters into a map that is not in use yet. Skipped fields keep their values in the destination. */
+    /** Copies counters into a map that is not in use yet. Fields excluded in {@link #between} are not overwritten. */
     void copyCounts() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = arena.allocate(Math.max(4, to.keySize()), 8);

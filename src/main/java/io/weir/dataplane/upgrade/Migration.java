@@ -23,21 +23,21 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Copies maps of another size or version to new maps while traffic continues. Flows are inserted by commands to the new
- * data path, which also counts them.
+ * Copies BPF maps of another size or version to new maps while traffic continues. Flows are not written directly: the
+ * new BPF programs insert and count them on command.
  *
- * <p>Everything is copied before the programs are switched. A second pass after the switch copies the flows that were
- * established in between. It selects them by age, so that it does not revive flows that have ended. Flow expiry is
- * paused on the new maps throughout, but may continue on the maps of another version. Until the switch, packets update
- * the old maps, so a busy flow may lose the updates of its last second. An idle flow is copied exactly.
+ * <p>A first pass copies everything. Then the new programs replace the old ones (the "switch"). A second pass copies
+ * the flows that were established in between. It selects them by age, so that it does not revive flows that have ended.
+ * Flow expiry is paused on the new maps throughout, but may continue on old maps of another version. Until the switch,
+ * packets update the old maps, so a busy flow may lose its last second of updates. An idle flow is copied exactly.
  */
 final class Migration {
 
     /**
-     * The maps that are not copied entry by entry. Flows are inserted by commands, with their counters and source
+     * The maps that are not copied entry by entry. The new programs insert the flows, with their counters and source
      * ports. The kernel or this process refills caches and scratch maps. Rate limits restart with full token buckets.
-     * Packet counts by reason are dropped, because reason numbers may differ between versions. Peers send their flows
-     * again.
+     * Per-reason packet counters are dropped, because versions may number the reasons differently. Peers resend their
+     * replicated flows.
      */
     private static final Set<String> NOT_COPIED = Set.of(
             MapShape.FLOWS,
@@ -156,18 +156,18 @@ final class Migration {
     }
 
     /**
-     * Whether a flow has ended and need not be copied. A flow that was deleted by command is still copied, so that the
-     * data path keeps rejecting its packets.
+     * Whether a flow has ended and need not be copied. The exception is a flow that an operator has deleted: it must be
+     * copied, so that the new data path keeps rejecting its packets.
      */
     private static boolean isForgotten(EarlierFlow flow) {
         return flow.state() == FlowState.REPLACED && (flow.flags() & FlowAbi.FLOW_DELETED) == 0;
     }
 
     /**
-     * Copies the changes since the first copy: new flows, and flows that were closed, half-closed or replaced by a new
-     * SYN. Call this after the programs were switched, when flows in the old maps can only expire.
+     * The second pass. Copies the flows that were opened, closed, half-closed or replaced by a new SYN since the first
+     * pass. Call this after the new programs have replaced the old ones, so that packets no longer change the old maps.
      *
-     * @param since a time just before the first copy began, in jiffies
+     * @param since a time just before the first pass began, in jiffies
      */
     void complete(long since) {
         adopt(flow -> isYounger(flow.created(), since)
@@ -197,7 +197,7 @@ final class Migration {
         batch.run();
     }
 
-    /** Returns a source of the current time in jiffies. One reading is not enough, because a scan takes seconds. */
+    /** Returns a running clock in jiffies. A single timestamp would go stale, as copying the flows takes seconds. */
     private LongSupplier clock() {
         long began = commands.now();
         long read = System.nanoTime();
@@ -206,12 +206,12 @@ final class Migration {
     }
 
     /**
-     * Closes the copied flows that have since expired in the old maps. Call this after {@link #complete} has run for
-     * all migrations. This method acts only if the new table was empty before the copy. Only then is it certain that a
-     * flow from before the program switch is a copy.
+     * Closes the copied flows whose originals have since expired in the old maps. Call this after {@link #complete} has
+     * run for all migrations. Does nothing if the new table already had flows before the copy, because those flows
+     * could be mistaken for copies.
      *
-     * @param earlier the migrations from all old sets of maps; after an interrupted migration, a flow may be in any set
-     * @param switched the time when the first program was switched, in jiffies
+     * @param earlier one migration per old set of maps; an interrupted upgrade leaves flows in several sets
+     * @param switched the time when the new programs began to replace the old ones, in jiffies
      */
     void closeEnded(List<Migration> earlier, long switched) {
         if (!hasCopiedMaps || isExpiryPaused) {

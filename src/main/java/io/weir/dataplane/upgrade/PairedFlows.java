@@ -25,7 +25,7 @@ import java.util.function.Consumer;
  */
 final class PairedFlows implements EarlierFlows {
 
-    /** If an established flow had a client packet within this time, the lookup of its reply entry is skipped. */
+    /** An established flow counts as busy this long after a client packet. Its reply entry is then not read. */
     private static final long BUSY_SECONDS = 10;
 
     private final Map<String, BpfMap> maps;
@@ -136,7 +136,7 @@ final class PairedFlows implements EarlierFlows {
                     0,
                     (int) number(entry, "proxy"),
                     values.field("target").getInt(entry),
-                    replied ? number(value, "proxy") : 0, // in a reply entry, "proxy" holds the ACK number's low bytes
+                    replied ? number(value, "proxy") : 0, // a reply entry stores the low bytes of the ACK in "proxy"
                     0,
                     (int) (answered - seen) > 0 ? answered : seen,
                     values.field("created").get(entry),
@@ -204,7 +204,7 @@ final class PairedFlows implements EarlierFlows {
         return new EarlierFlow(
                 peer(layout, "client", "client_port", entry, family),
                 vip,
-                vip, // a placeholder: the data path finds the target by its index
+                vip, // a placeholder for the target's address: the data path finds the target by its index
                 layout.field("protocol").getInt(entry),
                 switch (state) {
                     case ESTABLISHED -> FlowState.GUEST;

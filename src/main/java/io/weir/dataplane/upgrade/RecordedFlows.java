@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
 final class RecordedFlows implements EarlierFlows {
 
     /**
-     * Matches the field names and sizes of a flow record in Weir's second release. The fields that are copied still
-     * have the same offsets. Before SNI routing existed, the last byte was padding and always 0.
+     * Matches the field names and sizes of a flow record in Weir's second release. The fields that an upgrade copies
+     * have the same offsets in this build. In builds without SNI routing, the last byte was padding and always 0.
      */
     private static final Pattern SECOND_RELEASE = Pattern.compile(
             "client:4 client_port:2 state:1 flags:1 vip:4 vip_port:2 protocol:1 family:1 address:4 port:2 target:2 seen:4"
@@ -62,8 +62,8 @@ final class RecordedFlows implements EarlierFlows {
     }
 
     /**
-     * Accepts this build's layout and the third release's. The latter lacks only the field {@code probes}, which shares
-     * its byte with {@code owner} and is not copied.
+     * Whether the record has the layout of this build or of Weir's third release. The third release lacks only the
+     * field {@code probes}. That field shares a byte with {@code owner}, and an upgrade does not copy it.
      */
     private static boolean isCurrentLayout(Layout record) {
         Layout current = FlowAbi.Flow.LAYOUT;

@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Shrinks the number of flows before a migration to a smaller table. It makes the expiry timer act as if the table were
- * full, so that the timer removes deleted flows and flows that are idle past their timeout.
+ * Reduces the number of flows before a migration to a smaller table, by making the expiry timer treat the table as
+ * full. The timer then frees the records that it otherwise keeps: those of deleted flows and of timed-out idle flows.
  */
 final class SilentFlows {
 

@@ -53,7 +53,7 @@ final class StructCopy {
         return new StructCopy(pieces);
     }
 
-    /** Whether a field is a little-endian number. The new layout may store it as a byte array, e.g. for 24 bits. */
+    /** Whether a field is a little-endian number and so can be resized. The new field may be a byte array. */
     private static boolean isResized(Btf.Field old, Field field) {
         return old.struct().isEmpty()
                 && old.count() == 1

@@ -25,31 +25,31 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Replaces attached programs with newly loaded ones. If some maps are new, flows are moved from the earlier ones in steps. The
- * process may be killed after any step: the attached programs keep forwarding with pinned maps, and the next start finishes the
- * work. It recognises the interrupted step by the directory names of the {@link MapSets}.
+ * Replaces the attached BPF programs with newly loaded ones. If some maps are new, flows are copied from the old set of
+ * maps to a new set. If the process is killed after any step, the attached programs keep forwarding. The next start
+ * finds the interrupted step from the directory names of the {@link MapSets}, and recovers as the right column shows.
  *
  * <pre>
- * MADE       the new set is pinned, but nothing uses it         killed: it is removed
+ * MADE       the new set is pinned, but nothing uses it         removes the new set
  * COPIED     the flows are copied to the new set
- * ANNOUNCED  programs may now use the new set                   killed: both sets are pinned, each flow is in the set
- * REPLACED   one hook's program was replaced                    whose programs confirmed it, and they are merged
- * EXPIRY     the timer runs on the new set
+ * ANNOUNCED  programs may now use the new set                   merges the flows of both sets (from here to COMPLETED)
+ * REPLACED   one hook's program was replaced
+ * EXPIRY     the expiry timer runs on the new set
  * COMPLETED  the flows established during the switch are copied too
- * RETIRED    the old sets are no longer read                    killed: they are removed
+ * RETIRED    the old sets are no longer read                    removes the old sets
  * ENFORCED   the new set is renamed to be the active set
  * TIDIED     the old sets are removed
  * </pre>
  *
- * Expiry pauses for both sets of maps up to RETIRED, so that no flow ends twice. If no process gets that far, the pause
- * ends by itself. Each set of maps has its own counters.
+ * Flow expiry is paused in both sets until RETIRED, so that a flow does not expire once in each set. The pause times
+ * out if RETIRED is never reached. Each set of maps has its own counters.
  *
- * A flow that is confirmed after the last copy and before its hook is replaced is unknown until COMPLETED. Meanwhile, a listener
- * with a VIP adopts the flow mid-stream, and the flow's hash selects the same target.
+ * A flow that the old programs establish after COPIED is missing from the new set until COMPLETED. Meanwhile, a
+ * listener with a VIP creates the flow again from its next packet, and the flow's hash selects the same target.
  */
 public final class Takeover implements AutoCloseable {
 
-    /** Clock readings lag, so the second copy pass includes flows from this long before the first pass began. */
+    /** The second copy also takes flows created this long before the first copy began, because the clock lags. */
     private static final int OVERLAP_SECONDS = 2;
 
     private final MapSets sets;
@@ -129,7 +129,7 @@ public final class Takeover implements AutoCloseable {
         pauseExpiry(sources, jiffies);
         copy(sources, isNew, jiffies);
         if (hasSniMaps) {
-            DelayedBinding.start(objects); // after the copy, so that the old SYN cookie secret is kept
+            DelayedBinding.start(objects); // must follow copy(), to reuse the copied SYN cookie secret
         }
         begin(jiffies);
         pauseExpiry(sources, jiffies);
@@ -174,8 +174,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Copies everything from the newest set of maps. From older sets, copies only the flows that are missing from the
-     * new table or are in an older state there.
+     * Copies all content of the newest source set of maps into the new maps. From an older source set, copies a flow
+     * only if the new flow table lacks the flow or has an outdated state of it.
      */
     private void copy(List<MapSets.Opened> sources, boolean isNew, Jiffies jiffies) {
         List<MapSets.Opened> olderSets = new ArrayList<>(sources);
@@ -203,8 +203,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Pauses flow expiry in the old and new maps. Call this before each long step, because the pause times out.
-     * Programs of another ABI may not support the pause; they count the flows that they expire in their own maps.
+     * Pauses flow expiry in the old and new maps. Call this before each long step, because the pause times out. Old
+     * maps of another ABI may not support the pause. Their programs then expire flows and count them in the old maps.
      */
     private void pauseExpiry(List<MapSets.Opened> sources, Jiffies jiffies) {
         long now = now();
@@ -223,7 +223,7 @@ public final class Takeover implements AutoCloseable {
         }
     }
 
-    /** Returns the tick rate of the BPF clock. Only the expiry timer reports jiffies, so it is started if needed. */
+    /** Returns the tick rate of the BPF clock. Starts the expiry timer if needed: only that timer reports ticks. */
     private Jiffies clock(Map<String, BpfMap> own, Set<String> adopted) {
         if (adopted.contains(MapShape.EXPIRY)) {
             try (SettingsTable table =
@@ -231,7 +231,7 @@ public final class Takeover implements AutoCloseable {
                 return table.jiffies();
             }
         }
-        // The expiry timer needs timeouts before it starts, so assume a tick rate until the real one is known.
+        // The timer cannot start without timeouts in jiffies, so use an assumed tick rate for now.
         settings.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
         objects.startExpiry();
         Jiffies found = Jiffies.at(now(), System.nanoTime());

@@ -103,8 +103,8 @@ public record CheckResults(
     }
 
     /**
-     * Whether this node may leave a target's health checks to its peers. The target must be healthy here, and no peer's
-     * check may have failed.
+     * Whether this node may leave a target's health checks to its peers. That requires that this node considers the
+     * target healthy, and that no peer reports a failed check.
      */
     public boolean isUndisputed(ProxyTarget target) {
         Report report = reports.get(target);

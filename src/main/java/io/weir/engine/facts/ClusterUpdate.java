@@ -16,10 +16,10 @@ import java.util.function.Predicate;
  * Changes of the target state (health, circuits, drains and overrides) that the nodes of a cluster share.
  *
  * @param self this node's id. The update can include state that this node reported itself
- * @param counts the peers' remaining connections to drained targets
- * @param connections this node's connections to newly drained targets, which the engine fills in
+ * @param counts the number of connections that each peer still has to each drained target
+ * @param connections the number of this node's connections to each newly drained target; filled in by the engine
  * @param draining the peers that a drain must wait for; empty if unchanged
- * @param unshared the kinds of state that are no longer shared. They are discarded before the changes are applied
+ * @param unshared the kinds of state that are no longer shared. The peers' state of these kinds is discarded first
  * @param names gives each node's display name
  */
 public record ClusterUpdate(

@@ -17,8 +17,8 @@ final class ConditionCopies {
     private ConditionCopies() {}
 
     /**
-     * Returns the targets whose weight may differ from their configured weight. Targets that are simply healthy are
-     * left out, because there may be very many.
+     * Returns the targets whose current weight may differ from their configured weight. A target whose only condition
+     * is a passing health check is left out, because there may be very many such targets.
      */
     static Set<ProxyTarget> adjusted(Conditions conditions) {
         Set<ProxyTarget> all = new HashSet<>(conditions.forced().keySet());
@@ -33,7 +33,7 @@ final class ConditionCopies {
         return all;
     }
 
-    /** Whether no target has a check result, override, circuit, drain or slow start. Counters are ignored. */
+    /** Whether no target has a check result, override, circuit breaker, drain or slow start. Ignores counters. */
     static boolean isEmpty(Conditions conditions) {
         return conditions.health().isEmpty()
                 && conditions.forced().isEmpty()

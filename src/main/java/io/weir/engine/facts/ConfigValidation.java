@@ -68,8 +68,8 @@ final class ConfigValidation {
     }
 
     /**
-     * Resolves access lists that only name a file, using the content that the node has already loaded. The file is not
-     * opened, because API callers must not be able to make the node read arbitrary files.
+     * Fills in each access list that is given only as a file name, from the copy that the node has already loaded. The
+     * file is not opened, because API callers must not be able to make the node read arbitrary files.
      *
      * @throws RefusedException if no running proxy uses that file
      */
@@ -121,8 +121,8 @@ final class ConfigValidation {
     }
 
     /**
-     * Validates each proxy's target pools. An unchanged proxy is skipped, unless the global settings have changed or
-     * its validity depends on other proxies.
+     * Checks proxies against the {@link PoolRules}. After a change of the global settings, all proxies are checked.
+     * Otherwise only changed proxies are, and those with persistence or access lists, whose rules span proxies.
      */
     private static void refuseAgainstPoolRules(Desired desired, State state, Set<Proxy> fresh) {
         boolean hasSameSettings = state.desired()
@@ -144,7 +144,7 @@ final class ConfigValidation {
         Map<String, String> unresolved = new LinkedHashMap<>();
         for (int i = 0; i < positions.length; i++) {
             Source source = routes.get(i).source();
-            // Reject a host name only if it is missing from the map. An entry without addresses is accepted.
+            // Reject a new route if observed.names() lacks its host name. A name with no addresses is accepted.
             if (positions[i] < 0
                     && source instanceof Source.Host host
                     && !observed.names().containsKey(host.name())) {

@@ -41,7 +41,7 @@ public final class Decisions {
     /**
      * Lists the circuit and drain changes that this node has made.
      *
-     * @param before the target state after the peers' updates were applied, so that their changes are not sent back
+     * @param before the state to compare with. It already includes the peers' updates, so these are not sent back
      */
     public static List<Decision> between(Conditions before, State after) {
         Conditions now = after.conditions();
@@ -90,9 +90,9 @@ public final class Decisions {
     }
 
     /**
-     * Returns the circuit change to send to peers, if any. Changes with a local cause are not sent. A circuit opens for
-     * a local cause if this host has no route to the target. It closes for a local cause if the breaker was disabled or
-     * the target was removed.
+     * Returns the circuit breaker change to send to peers, if any. Two kinds of change concern only this node and are
+     * not sent: a circuit that opened because this host has no route to the target, and a circuit that closed because
+     * the breaker was disabled or the target was removed.
      */
     private static Optional<Decision> circuit(ProxyTarget target, Circuit before, Circuit after, State state) {
         if (after instanceof Circuit.Open open) {

@@ -48,7 +48,7 @@ public sealed interface Event {
 
     record RemoveRoute(String proxy, SourceRoute.Source source) implements Command {}
 
-    /** Replaces the targets and weights of a source route, or of the default group if {@code route} is empty. */
+    /** Replaces the targets and weights of a source route. An empty {@code route} means the proxy's default targets. */
     record ReplaceTargets(String proxy, Optional<SourceRoute.Source> route, Group group) implements Command {}
 
     /**
@@ -145,7 +145,7 @@ public sealed interface Event {
      * Counters of the data path, which the engine reads periodically.
      *
      * @param tallies the counters of each target
-     * @param remaining the remaining connections of drained targets
+     * @param remaining the number of connections that each draining target still has
      */
     record Counted(Map<Endpoint, Tally> tallies, Map<ProxyTarget, Long> remaining) implements Event {
         public Counted {
@@ -162,7 +162,7 @@ public sealed interface Event {
         }
     }
 
-    /** State that comes from a peer or from before a restart. The resulting changes are not sent to peers. */
+    /** State received from a peer or restored after a restart. Changes that it causes are not sent to peers. */
     sealed interface ExternalFact extends Fact permits Restored, ClusterUpdate {}
 
     /**
@@ -170,9 +170,9 @@ public sealed interface Event {
      *
      * @param conditions the runtime state of the targets, with health from this node's own checks only
      * @param overrides the interfaces that the operator attached (true) or detached (false)
-     * @param circuits the cluster's circuit state that was already applied, so that it is not applied twice
-     * @param drains the cluster's drain state that was already applied
-     * @param draining the peers that the drains were waiting for
+     * @param circuits the circuit breaker updates from the cluster that were already applied and must not be repeated
+     * @param drains the drain updates from the cluster that were already applied
+     * @param draining the peers whose connections the drains in progress were waiting for
      */
     record Restored(
             Conditions conditions,
@@ -239,7 +239,7 @@ public sealed interface Event {
     record HealthChanged(Map<ProxyTarget, Optional<Checked>> targets) implements Fact {
 
         /**
-         * @param error the last failure's message or, with status UNKNOWN, why no check could be made; may be empty
+         * @param error the message of the last failed check, or empty. With status UNKNOWN, why no check could run
          * @param isLocalFault whether the check failed because this host has no route or link to the target. Such a
          *     failure says nothing about the target, so it is not sent to peers
          */

@@ -24,9 +24,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Implements {@code :failback false} by draining a failed target once a backup has replaced it. Drains are saved and
- * shared with peers, so the target stays out of service across restarts and on all nodes. The drain ends when the
- * operator cancels it, or when no backup can replace the target any longer.
+ * Implements {@code :failback false}: once a backup has replaced a failed target, this class drains the failed target.
+ * Drains are saved and shared with peers, so the target stays out of service across restarts and on all nodes. The
+ * drain ends when the operator cancels it, or when no backup can replace the target any longer.
  */
 public final class Failovers {
     private final State state;
@@ -73,9 +73,9 @@ public final class Failovers {
     }
 
     /**
-     * Classifies the targets of a group. A target goes into {@code needed} if it must serve traffic, and into {@code
-     * replaced} if a backup serves in its place. A drain affects all groups of a proxy, so a target stays drained while
-     * a backup replaces it in any group.
+     * Classifies the targets of a group. A target goes into {@code needed} if it must serve traffic, and into
+     * {@code replaced} if a backup serves in its place. A target can be in several groups of a proxy, but one drain
+     * covers them all. The target therefore stays drained as long as any of its groups has replaced it.
      */
     private void sort(
             String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {
@@ -104,7 +104,7 @@ public final class Failovers {
                         .isPresent();
     }
 
-    /** Whether a target's failure is cluster-wide. A failure that only this node sees must not start a drain. */
+    /** Whether a target counts as failed on all nodes. A failure that only this node sees must not start a drain. */
     private boolean hasFailedForAll(ProxyTarget target) {
         Cluster.Sync sync =
                 state.requireDesired().settings().control().cluster().sync();

@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Applies the health check results of this node and its peers, with the precedence of {@link CheckResults}. */
+/** Merges this node's health check results with its peers' reports. {@link CheckResults} says which one wins. */
 final class HealthFold {
 
     private static final HealthStatus UNCHECKED = new HealthStatus(Status.UNKNOWN, "", 0);
@@ -31,7 +31,8 @@ final class HealthFold {
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            if (change.isEmpty() && !isUnchecked) { // a target that was removed and added again stays UNKNOWN
+            // Empty means "no longer checked". Keep an UNKNOWN result: the target may have been added again since.
+            if (change.isEmpty() && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
             }
@@ -96,7 +97,7 @@ final class HealthFold {
 
         Set<String> proxies = added.stream().map(ProxyTarget::proxy).collect(Collectors.toSet());
         Map<ProxyTarget, HealthStatus> own = new HashMap<>(state.checks().own());
-        Set<ProxyTarget> seen = new HashSet<>(); // if groups share a target, the first group's check applies
+        Set<ProxyTarget> seen = new HashSet<>(); // a target in several groups uses the first group's health check
         for (Proxy proxy : desired.proxies()) {
             if (proxies.contains(proxy.name()) && proxy.isChecked(desired.settings())) {
                 proxy.groups().flatMap(group -> group.targets().stream()).forEach(target -> {
@@ -140,8 +141,8 @@ final class HealthFold {
     }
 
     /**
-     * Whether the target is known to be down. A failure that only a peer has reported does not count, so that no slow
-     * start is needed if this node's own check then passes.
+     * Whether the target is known to be down. A peer's unverified failure report does not count. Otherwise the target
+     * would go through slow start when this node's own check passes, although this node never saw it fail.
      */
     private static boolean isDown(Optional<HealthStatus> health, UnhealthyOrigin doubt) {
         return doubt == UnhealthyOrigin.NONE

@@ -57,7 +57,7 @@ record PeerFacts(
                 .sum();
     }
 
-    /** Returns the peers that have not yet reported a connection count for the target's current drain. */
+    /** Returns the peers that have not yet reported how many connections they have to this draining target. */
     Set<NodeId> uncounted(ProxyTarget target) {
         Set<NodeId> uncounted = new HashSet<>(draining);
         uncounted.removeAll(connections(target).keySet());

@@ -33,7 +33,7 @@ final class PeerFold {
                 case HEALTH -> HealthFold.withoutReports(next, now);
                 case CIRCUIT -> withoutPeerCircuits(next, update.self());
                 case DRAIN -> withoutPeerDrains(next, update.self(), now);
-                case FORCED -> next; // FactExchange cancels the peers' overrides itself
+                case FORCED -> next; // nothing to do: the peers' health overrides are cancelled by FactExchange
             };
         }
         Set<ProxyTarget> present = ConfiguredTargets.of(next.desired().get(), next.observed());
@@ -135,7 +135,7 @@ final class PeerFold {
                 drains.merge(
                         target,
                         Drain.start(start, now),
-                        (drain, _) -> drain.on(start, now).state()); // a running drain continues
+                        (drain, _) -> drain.on(start, now).state()); // do not restart a drain in progress
             }
         });
         return known.equals(state.peers().drains()) ? state : withDrains(state, drains, known);

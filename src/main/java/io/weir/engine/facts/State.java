@@ -22,14 +22,14 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The engine's complete state. The configuration and the interfaces are empty until they are known, so that the engine
- * does not tear down the forwarding that was set up before a restart.
+ * The engine's complete state. After a restart, the configuration and the interfaces are absent until they are read.
+ * Absent means unknown rather than none, so the engine keeps the forwarding that the previous process set up.
  *
  * @param desired the configuration, including all runtime changes
  * @param overrides the interfaces that the operator attached (true) or detached (false)
  * @param conditions the runtime state of the targets, such as their health and drains
- * @param adjustments how that runtime state currently changes the targets' weights
- * @param peers the circuit and drain state last received from the peers
+ * @param adjustments how {@code conditions} currently changes the targets' weights
+ * @param peers the circuit breaker and drain state last received from the peers
  * @param checks the check results from which the targets' health is derived
  */
 public record State(
@@ -53,7 +53,7 @@ public record State(
         Conditions conditions = restored.conditions();
         Map<ProxyTarget, PeerFacts.Elsewhere> drains = new HashMap<>();
         restored.drains().forEach((target, fact) -> {
-            if (conditions.isDrained(target)) { // skip drains that were saved before they took effect
+            if (conditions.isDrained(target)) { // a saved drain may never have been applied; skip those
                 drains.put(target, new PeerFacts.Elsewhere(fact, Map.of()));
             }
         });
@@ -67,7 +67,7 @@ public record State(
                 new CheckResults(conditions.health(), Set.of(), Map.of()));
     }
 
-    /** Returns the target state to send to peers. If this host has no route to a target, its health is omitted. */
+    /** Returns the target state to send to peers. Omits check failures that are local faults, such as no route. */
     public Conditions shareableConditions() {
         Map<ProxyTarget, HealthStatus> health = new HashMap<>(conditions.health());
         health.keySet().removeAll(checks.localFaults());
@@ -105,7 +105,7 @@ public record State(
         return observed.names();
     }
 
-    /** The peers whose connections must end before a drain is complete. */
+    /** The peers that a drain waits for. A drain is complete only when their connections to the target end too. */
     public Set<NodeId> drainingPeers() {
         return peers.draining();
     }

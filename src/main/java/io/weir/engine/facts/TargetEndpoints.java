@@ -33,7 +33,7 @@ public final class TargetEndpoints {
                 .toList();
     }
 
-    /** Returns the former endpoints of a proxy's host names. DNS may return these addresses again. */
+    /** Returns the endpoints to which a proxy's host names resolved earlier. DNS may return them again. */
     static Stream<Endpoint> former(Proxy proxy, Observed observed) {
         return observed.former().isEmpty()
                 ? Stream.of()

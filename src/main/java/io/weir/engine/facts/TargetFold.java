@@ -28,7 +28,7 @@ final class TargetFold {
 
     private TargetFold() {}
 
-    /** Counts failed health checks as errors for the circuit breakers. The state must have a configuration. */
+    /** Counts failed health checks as errors for the circuit breakers. {@code state.desired()} must be present. */
     static Conditions failed(State state, Event.ChecksFailed failed, long now) {
         Conditions conditions = state.conditions();
         Desired desired = state.desired().orElseThrow();
@@ -44,7 +44,7 @@ final class TargetFold {
         return conditions;
     }
 
-    /** Updates circuit breakers and drains from the data path's counters. The state must have a configuration. */
+    /** Updates circuit breakers and drains from the data path's counters. {@code state.desired()} must be present. */
     static Conditions counted(State state, Event.Counted counted, long now) {
         Conditions before = state.conditions();
         Desired desired = state.desired().orElseThrow();
@@ -106,7 +106,7 @@ final class TargetFold {
 
     /**
      * Applies a state change of a circuit breaker. When the circuit closes, the target begins slow start. A closed
-     * circuit without errors is removed from the map.
+     * circuit without errors is the default, so it is not stored.
      */
     static Conditions with(Conditions conditions, ProxyTarget target, Transition<Circuit> to, long now) {
         Circuit before = conditions.circuits().getOrDefault(target, Circuit.CLOSED);

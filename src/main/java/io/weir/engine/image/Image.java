@@ -49,8 +49,8 @@ public record Image(
     }
 
     /**
-     * The position of one Maglev table in the array of all tables. {@link #EMPTY} stands for "no table". An image never
-     * contains that value, because a group without targets has no entry.
+     * The position of one Maglev table in the array of all tables. {@link #EMPTY} stands for "no table". It never
+     * occurs in an {@link Image}, which simply omits target groups that have no targets.
      */
     public record Slice(int offset, int size) {
         public static final Slice EMPTY = new Slice(0, 0);
@@ -83,7 +83,7 @@ public record Image(
      * The map key of a listener. A port range is split into aligned blocks, like CIDR prefixes, with one key each.
      *
      * @param address the VIP, or empty for any address on the interface
-     * @param interfaceIndex the interface, or 0 with a VIP
+     * @param interfaceIndex the interface's index, or 0 if {@code address} is present
      * @param port the port, or the first port of a block
      * @param portBits the prefix length of a block of ports, or 0 for a single port
      */
@@ -147,10 +147,10 @@ public record Image(
      *
      * @param ranges one bit for each block of 1,024 ports that overlaps a listener's port range
      * @param hashKey the secret key of the hash that chooses a target
-     * @param guarded the interfaces on which clients can reach targets only through listeners
+     * @param guarded the interfaces that drop packets addressed directly to a target instead of to a listener
      * @param maxConnections the connection limits of targets, by index
-     * @param retiring the interfaces that stay attached only for the connections of removed listeners. Each value has
-     *     the numbers of the existing proxies that used to listen on the interface
+     * @param retiring the interfaces that have no listener left, but stay attached until their connections end. Each
+     *     maps to the numbers of the still existing proxies that used to listen there
      */
     public record Parameters(
             Settings.Timeouts timeouts,
@@ -169,7 +169,7 @@ public record Image(
             guarded = Set.copyOf(guarded);
         }
 
-        /** Returns a copy with new values for three fields. They are stored outside the settings map. */
+        /** Returns a copy with new {@code guarded}, {@code maxConnections} and {@code retiring} values. */
         public Parameters with(
                 Set<Integer> interfaces, Map<Integer, Integer> connections, Map<Integer, Set<Integer>> retiring) {
             return new Parameters(

@@ -61,7 +61,7 @@ public final class ImageDiff {
                 Write.PutSlots::new);
         puts(installed.groups(), image.groups(), GROUPS, Write.PutGroup::new);
         Set<Integer> next = groupsOfNewUsers();
-        // Remove a group's stale IPv4 or IPv6 table now, so that new listeners and routes never use that table.
+        // Remove a group's obsolete IPv4 or IPv6 Maglev table now if a new listener or route could otherwise use it.
         removes(installed.groups(), image.groups(), GROUPS, ImageDiff::emptied, key -> next.contains(key.group()));
         // Only add bits to the port map here. Obsolete bits are cleared later, in removals().
         new TreeMap<>(SharedMap.without(image.ports(), installed.ports())).forEach((port, bits) -> {

@@ -103,7 +103,7 @@ public final class Engine implements AutoCloseable {
         return lastTurn;
     }
 
-    /** Publishes a notice on behalf of another component, such as a change of a VIP or of a cluster member. */
+    /** Publishes another component's notice, for example that a VIP or a cluster member has changed. */
     public void announce(Notice notice) {
         notices.tell(notice);
     }
@@ -156,7 +156,7 @@ public final class Engine implements AutoCloseable {
         int taken = reconciliation.turn(mailbox, now);
         lastTurn = now;
         if (publisher.latest().generation() != generation) {
-            publisher.wake(); // wake snapshot readers last, so that the callers of commands run first
+            publisher.wake(); // last, so that threads waiting for a command run before threads waiting for a snapshot
         }
         return taken;
     }

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /** A failed attach or detach. {@code wanted} is empty for a detach. A changed request skips the backoff. */
+    /** A failed attach of {@code wanted}, or a failed detach if empty. The backoff delays only identical retries. */
     private record HookFailure(Optional<Hook> wanted, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
@@ -48,8 +48,8 @@ final class Installer {
     }
 
     /**
-     * Refuses to add the first SNI route to a proxy if the kernel cannot load the SNI programs, because the proxy would
-     * stop accepting connections. The initial configuration is exempt, so that its other proxies can start.
+     * Refuses a proxy's first SNI route if the kernel cannot load the SNI programs. With that route, the proxy would
+     * accept no connections. The check is skipped at startup, so that the proxies without SNI routes can still run.
      *
      * @throws RefusedException if the change is refused
      */
@@ -93,7 +93,7 @@ final class Installer {
         Map<String, String> newFailures = new TreeMap<>();
         for (Write write : writes(before, image)) {
             if (write instanceof Write.Detach detach && !newFailures.isEmpty()) {
-                // An attach has failed, so the command may be rolled back. Do not detach other interfaces yet.
+                // An attach has failed, so the change may be rolled back. Keep the old interfaces attached for now.
                 restore(hooks, detach.interfaceName(), before);
                 continue;
             }

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The engine's input queue. It holds up to 4,096 commands. Observations of the same type are merged into one. */
+/** The engine's input queue. It holds up to 4,096 commands, and one merged {@link Fact} (observation) per type. */
 final class Mailbox {
 
     static final int CAPACITY = 4096;

@@ -26,7 +26,7 @@ final class PeerUpdates {
         this.outbox = outbox;
     }
 
-    /** Starts collecting. Any later difference from {@code conditions} counts as a change made by this node. */
+    /** Starts collecting changes. {@code conditions} is the baseline; changes from it count as made by this node. */
     void begin(Conditions conditions) {
         checked.clear();
         failedChecks.clear();
@@ -45,8 +45,8 @@ final class PeerUpdates {
     }
 
     /**
-     * Sends the collected changes and starts collecting again. If failed health checks have opened a circuit, the open
-     * circuit is not sent, because peers can verify a reported check failure but cannot verify an open circuit.
+     * Sends the collected changes and starts collecting again. A circuit breaker that failed health checks have opened
+     * is not reported. Peers get the failed check instead, which they can verify with their own checks.
      */
     void send(State after) {
         List<Decision> decisions = new ArrayList<>(checked);

@@ -34,7 +34,7 @@ final class PeriodicCounts {
     private long circuitsAt = Long.MIN_VALUE;
     private long drainsAt = Long.MIN_VALUE;
 
-    /** The configuration for which {@code hasBreakers} was computed, to avoid searching it again on every call. */
+    /** The configuration that was last searched for circuit breakers. {@code hasBreakers} caches the result. */
     private Optional<Desired> searched = Optional.empty();
 
     private boolean hasBreakers;
@@ -100,7 +100,7 @@ final class PeriodicCounts {
                 drains ? remaining(state, numbers) : Map.of()));
     }
 
-    /** If the event starts drains, adds this node's current connection counts to it. Other events are unchanged. */
+    /** Adds this node's connection counts to an event that starts a drain. Returns other events unchanged. */
     Event withConnections(Event event, State state, Optional<ImagePlan> plan) {
         return switch (event) {
             case Event.StartDrain drain -> drain.counting(connections(drain.proxy(), drain.target(), Numbers.of(plan)));
@@ -141,7 +141,7 @@ final class PeriodicCounts {
         return connections;
     }
 
-    /** Finds a target's map indices. Callers reuse the result for all proxies, of which there may be a thousand. */
+    /** Finds a target's indices in the BPF maps. This is a linear search, so do not repeat it for every proxy. */
     private static List<Integer> indices(Endpoint target, Numbers numbers) {
         return numbers.targets().entrySet().stream()
                 .filter(entry -> entry.getValue().equals(target))
@@ -150,9 +150,9 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts the connections whose proxy id is no longer in use, by target index. A proxy gets a new id when its
-     * listener changes, and the old id is not remembered. Such a connection could therefore belong to any proxy, so
-     * every drain of its target counts it.
+     * Counts the connections that carry an obsolete proxy id, by target index. A proxy gets a new id when its listener
+     * changes, and the old id is forgotten. The proxy of these connections is therefore unknown. A drain of their
+     * target waits for them, whichever proxy the drain applies to.
      */
     private Map<Integer, Long> countsOfFormerProxies(Numbers numbers) {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));

@@ -82,7 +82,7 @@ final class Reconciliation {
             reportNetworkChange(now);
             commands = isReady() ? mailbox.takeCommands(BATCH) : List.of();
             List<Fact> late = commands.isEmpty() ? List.of() : mailbox.takeFacts();
-            if (!late.isEmpty()) { // a command may depend on observations that were queued before it
+            if (!late.isEmpty()) { // apply events that arrived meanwhile, because a command may depend on them
                 sendToPeers();
                 fold(late, now);
             }
@@ -107,7 +107,7 @@ final class Reconciliation {
         }
     }
 
-    /** Applies observations. Updates from peers go first, so that they are not mistaken for local changes. */
+    /** Applies observed events. Updates from peers go first, so that only the changes after them are sent to peers. */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
         for (Fact fact : facts) {
@@ -168,7 +168,7 @@ final class Reconciliation {
         boolean retires = retirementChecks.isDue(now)
                 && plan.filter(last -> !last.retirements().since().isEmpty()).isPresent();
         if (isReady() && (factsChanged || due || retires || !commands.isEmpty() || !idle.isEmpty())) {
-            Set<Integer> first = idle; // after the first batch, these targets may no longer be idle
+            Set<Integer> first = idle; // the idle set is used only once, as the first batch may make it outdated
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, first, now);
                 first = Set.of();
@@ -193,7 +193,7 @@ final class Reconciliation {
             if (!commandErrors.isEmpty() && mustRollBack(commands, before)) {
                 throw new DataplaneException(String.join("; ", commandErrors), 0);
             }
-            sendToPeers(); // send first, so that the caller sees the shared state once it is answered
+            sendToPeers(); // before answer(), so that the change is already shared when the command returns
             publish();
             answer(accepted, commandErrors);
         } catch (DataplaneException refused) {
@@ -293,9 +293,9 @@ final class Reconciliation {
     }
 
     /**
-     * Selects the attach errors that make a command fail. Weir attaches to some interfaces automatically, only because
-     * replies from targets arrive there. Errors on those interfaces are ignored, because the replies are still
-     * translated where they leave the host.
+     * Selects the attach errors that make a command fail. Errors are ignored on an interface that Weir chose only
+     * because replies from targets arrive there. If Weir is not attached to such an interface, it still translates the
+     * replies on the interface where they leave the host.
      */
     private List<String> commandErrors(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

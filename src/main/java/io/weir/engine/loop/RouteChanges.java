@@ -73,7 +73,10 @@ final class RouteChanges {
         return differing(lists.before().orElse(List.of()), lists.after().orElse(List.of()), naming);
     }
 
-    /** Pairs the changed items of two lists by name. Shared instances are skipped, to avoid hashing every route. */
+    /**
+     * Pairs the old and new version of each changed item by name. An object that is in both lists is unchanged. Such
+     * objects are found by identity, to avoid hashing every route.
+     */
     private static <T> List<Versions<T>> differing(List<T> before, List<T> after, Function<T, String> naming) {
         int[] positions = Alignment.of(before, after);
         Map<String, T> gone = new LinkedHashMap<>();

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes snapshots, notices and route changes, and counts the errors that snapshots report. The engine's thread
- * publishes; any thread can read the latest snapshot or wait for the next.
+ * Publishes snapshots of the engine's state, and notifies subscribers of target and route changes. Also keeps the error
+ * counts for the snapshots. Only the engine's thread publishes; any thread can read a snapshot or wait for the next.
  */
 final class SnapshotPublisher {
 

@@ -18,10 +18,10 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number. A changed
- * group keeps its number, so that one map write updates all of its listeners and routes. If the change applies to only
- * some of those listeners and routes, the changed group gets a new number. Otherwise some clients would briefly reach
- * the wrong targets.
+ * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number. If a group
+ * changes in the same way for all of its listeners and routes, it keeps its number, so one map write updates them all.
+ * If it changes for only some of them, the changed group gets a new number. Reusing the number would briefly send the
+ * clients of the remaining listeners and routes to the wrong targets.
  */
 final class GroupNumbers {
 
@@ -43,8 +43,8 @@ final class GroupNumbers {
     private final Map<Integer, Set<Optional<GroupKind>>> switches = new TreeMap<>();
 
     /**
-     * @param inMaps the group numbers that the kernel uses. Some of them may be missing from {@code before}
-     * @param unclaimed the groups that already have a number, although no listener or route uses them yet
+     * @param inMaps the group numbers in the BPF maps, which may include numbers that {@code before} does not know
+     * @param unclaimed the groups that already have a number, but whose reference count is still zero
      */
     GroupNumbers(Ids.Groups before, Set<Integer> inMaps, Set<GroupKind> unclaimed, TableNumbers tables, long now) {
         this.inMaps = inMaps;
@@ -73,7 +73,7 @@ final class GroupNumbers {
         }
     }
 
-    /** Decrements a group's reference count. Call this after all increments, so that a used group is never freed. */
+    /** Decrements a group's reference count. Make all {@link #claim} calls first, or a used group could be freed. */
     void release(GroupKind kind) {
         if (uses.add(of(kind), -1) == 0) {
             tables.release(kind);
@@ -89,7 +89,7 @@ final class GroupNumbers {
         return number;
     }
 
-    /** Records that a listener or route switches to another group. {@code to} is empty if it was removed instead. */
+    /** Records that a listener or route moves from group {@code number} to {@code to}, or is deleted (empty). */
     void switches(int number, Optional<GroupKind> to) {
         if (uses.of(number) == 0) {
             switches.computeIfAbsent(number, key -> new HashSet<>()).add(to);

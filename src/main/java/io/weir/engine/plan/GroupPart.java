@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The computed weights and tables of one target group. The next update reuses this object if the group, its listener
- * and the state of its targets are unchanged. Instances are compared by identity.
+ * The computed weights and tables of one target group. This object is cached until the group, its listener or the state
+ * of its targets changes. Instances are compared by identity.
  *
  * @param targets the indices of the targets in the BPF map, possibly with duplicates
  * @param persistent whether the target is chosen by the client's address alone

@@ -40,7 +40,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
      * One address of a target, with its effective weight.
      *
      * @param endpoint the address and port; empty while the host name is unresolved
-     * @param keepsDatagrams whether the target keeps its UDP flows and persistence entries although it has no weight
+     * @param keepsDatagrams whether existing UDP flows and persistence entries stay on the target at weight zero
      */
     record PlannedTarget(Target target, Optional<Endpoint> endpoint, Effective effective, boolean keepsDatagrams) {
 
@@ -52,7 +52,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
     /**
      * The input for building one Maglev table.
      *
-     * @param members the targets, sorted by endpoint. A target with weight zero gets no slot, but keeps its UDP flows
+     * @param members the targets, sorted by endpoint. A member with weight zero only keeps its existing UDP flows
      * @param sizes the possible table sizes, best first
      */
     record TableDemand(List<Member> members, List<Integer> sizes, TableOrder order) {
@@ -77,7 +77,8 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
         for (int position = 0; position < group.targets().size(); position++) {
             Target target = group.targets().get(position);
             List<Endpoint> endpoints = TargetEndpoints.endpoints(target, state.observed());
-            // A host name is one server. Tunnel across IP families only if it has no address in the VIP's family.
+            // All addresses of a host name belong to one server. Tunnel across IP families (such as IPv4 in IPv6) only
+            // if that server has no address in the VIP's family.
             if (vipFamily.isPresent()
                     && endpoints.stream().noneMatch(place -> place.address().family() == vipFamily.get())) {
                 tunnelled.addAll(endpoints);
@@ -121,8 +122,8 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
     }
 
     /**
-     * Whether a drained target keeps its UDP flows and persistence entries. The entries are kept even after the drain
-     * has finished, because FTP needs them: data connections finish draining long before the control connection does.
+     * Whether a drained target keeps its UDP flows and persistence entries. FTP needs the entries even after the drain:
+     * data connections drain early, but an open control connection still starts new ones to the same server.
      */
     private static boolean keepsClients(Place place, WeightInputs weighing) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();
@@ -176,7 +177,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                 .orElse(true);
     }
 
-    /** Collects the weights for the IPv4 or IPv6 table. An endpoint that is listed twice gets both weights added. */
+    /** Collects the weights for the IPv4 or IPv6 table. An endpoint listed twice gets the sum of its weights. */
     private static TableDemand demand(
             List<PlannedTarget> targets, Function<Endpoint, Family> clientFamily, Family family, TableOrder order) {
         List<PlannedTarget> sorted = new ArrayList<>();

@@ -72,9 +72,9 @@ public final class Hooks {
     }
 
     /**
-     * Returns the interfaces on which replies from targets arrive. Loopback is included only in a cluster that uses
-     * source NAT, where this node may take over a peer's flow together with its source address. All other replies from
-     * local targets are translated where they leave the host.
+     * Returns the interfaces on which replies from targets arrive. Loopback is normally left out, because replies from
+     * local targets are translated as they leave the host. The exception is a cluster with source NAT: this node may
+     * take over a peer's flow and its source address, and replies to that address then arrive on loopback.
      */
     private static Collection<String> replyInterfaces(Desired desired, ReplyPaths replies) {
         Set<String> names = new HashSet<>(replies.targets().keySet());
@@ -103,7 +103,7 @@ public final class Hooks {
         purposes.computeIfAbsent(name, key -> EnumSet.noneOf(Purpose.class)).add(purpose);
     }
 
-    /** Returns the attachment of a renamed interface. The attachment is kept until the configuration changes. */
+    /** Returns the attachment of an interface that was renamed from {@code name}. It stays until reconfiguration. */
     private static Optional<Hook> renamed(State state, Image installed, String name) {
         return Optional.ofNullable(installed.hooks().get(name))
                 .filter(hook -> state.links().stream()
@@ -116,7 +116,7 @@ public final class Hooks {
                 || state.desired().orElseThrow().settings().replyInterfaces().isPresent();
     }
 
-    /** Keeps the attachments from before a restart, until the routing table shows which interfaces get replies. */
+    /** Keeps the previous run's attachments. Used after a restart, until the interfaces that get replies are known. */
     private static void keepInstalled(State state, Image installed, Map<String, Hook> hooks) {
         installed.hooks().forEach((name, hook) -> {
             if (exists(state, name, hook) && !installed.parameters().retiring().containsKey(hook.interfaceIndex())) {

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  *
  * @param proxies the proxies' ids, by name
  * @param nextProxy the id for the next new proxy. Proxy ids are never reused
- * @param listenerPorts the current and former listener ports that must stay marked in the port map
+ * @param listenerPorts the ports that the BPF port map must flag as listener ports, including former ones
  */
 public record Ids(
         Targets targets,
@@ -36,7 +36,7 @@ public record Ids(
      * @param ids the map index of each target, including removed targets that may still have flows
      * @param endpoints the endpoint of each target, by map index
      * @param ports how many targets use each port
-     * @param uses how many groups refer to each map index
+     * @param uses how many target groups refer to each map index
      * @param taken the map indices that are in use
      */
     public record Targets(
@@ -53,7 +53,7 @@ public record Ids(
      * @param bySlots finds a table by its contents
      * @param uses the contents and the reference count of each table
      * @param sizes how many tables have each size
-     * @param orphans the tables from before a restart that no group uses yet
+     * @param orphans the tables that were found in the BPF array after a restart, and that no target group uses yet
      * @param freed the time at which each slice was freed. A packet in flight may still read these slices
      * @param space the parts of the array that are in use
      */
@@ -88,12 +88,12 @@ public record Ids(
      */
     public record TargetId(int index, int portBits, long idleSince) {}
 
-    /** The inputs that determine a Maglev table. A member with weight zero gets no slot but keeps its UDP flows. */
+    /** The inputs that determine a Maglev table. A target with weight zero gets no slot but keeps its UDP flows. */
     public record TableKey(List<Member> members, int size, TableOrder order) {}
 
     public record Member(Endpoint endpoint, int weight) {}
 
-    /** A Maglev table with its reference count. {@code keys} are the inputs that produce this same table. */
+    /** A Maglev table with its reference count. {@code keys} lists the different inputs that all yield this table. */
     public record TableUse(Slots slots, List<TableKey> keys, int uses) {
         TableUse with(TableKey key) {
             return new TableUse(
@@ -128,7 +128,7 @@ public record Ids(
     }
 
     /**
-     * @param bits the port's {@link PortBits}. The bits for targets are set too if a target has no configured port
+     * @param bits the port's {@link PortBits}. If a target uses the listener's port, the TARGET bits are set too
      * @param targets the indices of the targets that may have flows from this port
      * @param idleSince when the port's last listener was removed, or {@link #IN_USE}
      */
@@ -146,7 +146,7 @@ public record Ids(
         for (Image.Service service : image.services().values()) {
             nextProxy = Math.max(nextProxy, service.proxy() + 1);
         }
-        // A crash may have left routes without a listener. Skip their proxy ids, so that no new proxy inherits them.
+        // A crash may leave routes without a listener. Skip their proxy ids, or a new proxy would get those routes.
         for (Image.Match route : image.routes().keySet()) {
             nextProxy = Math.max(nextProxy, route.proxy() + 1);
         }

@@ -31,7 +31,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Builds the next map contents from the previous ones, by removing and adding entries.
+ * Builds the next {@link Image} (the desired contents of the BPF maps) by editing the previous one, {@code base}.
  *
  * @param groups the target groups, which must already have their ids
  * @param parts the proxies, groups and routes that were added or removed
@@ -44,8 +44,8 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
     private static final int ROUTES = 262_144;
 
     /**
-     * The limit for configured source NAT addresses, which is half of their map. The other half is for addresses that
-     * Weir chooses itself, addresses of peers, and removed addresses that flows still use.
+     * The maximum number of configured source NAT addresses: half the capacity of their BPF map. The rest is for
+     * addresses that Weir chooses itself, addresses of peers, and removed addresses that flows still use.
      */
     private static final int SOURCES = 128;
 

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 public record ImagePlan(
         Image image, Ids ids, State basis, List<ProxyPart> parts, ReplyPaths replies, Retirements retirements) {
 
-    /** Creates the first plan after a start, from the map contents that were read from the kernel. */
+    /** Creates the first plan after a process start. {@code image} is the BPF map contents read from the kernel. */
     public static ImagePlan recovered(Image image, int highestProxy, long now) {
         return new ImagePlan(
                 image,
@@ -41,7 +41,7 @@ public record ImagePlan(
         return basis == State.UNKNOWN;
     }
 
-    /** Whether exactly this plan is installed in the kernel, so that the maps contain no ids unknown to the plan. */
+    /** Whether the BPF maps hold exactly this plan's contents. If so, the plan knows every id in the maps. */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()
@@ -50,7 +50,7 @@ public record ImagePlan(
                 && installed.routes() == image.routes();
     }
 
-    /** Returns the per-proxy results that these changes do not affect, keyed by proxy instance. */
+    /** Returns the planning results that remain valid despite {@code difference}, keyed by proxy identity. */
     Map<Proxy, ProxyPart> unaffectedParts(ObservedChanges difference) {
         Map<Proxy, ProxyPart> unaffected = new IdentityHashMap<>(parts.size());
         Predicate<Proxy> touched = difference.touched();

@@ -29,9 +29,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Computes the desired contents of the BPF maps from the engine's state, without side effects. Each instance computes
- * one update. It reuses the results for unchanged proxies, allocates ids and Maglev tables for new and changed proxies,
- * and then releases those of removed proxies.
+ * Computes the desired contents of the BPF maps (the "image") from the engine's state, without side effects. Each
+ * instance computes one update. Unchanged proxies keep their previous results. New and changed proxies get ids and
+ * Maglev tables. After that, the ids and tables of removed proxies are released.
  */
 public final class ImagePlanner {
 
@@ -111,7 +111,7 @@ public final class ImagePlanner {
         return plan(ids, goneSlices, listenerPorts.changed());
     }
 
-    /** Allocates ids and tables. This runs before any release, so that an id in use is never briefly freed. */
+    /** Allocates ids and tables. Runs before {@link #release}, so that an id that stays in use is never freed. */
     private void claim(Map<Proxy, ProxyPart> unaffected, Map<String, Integer> proxies) {
         Map<String, ProxyPart> changed = changed(unaffected);
         for (Proxy proxy : desired.proxies()) {
@@ -127,7 +127,7 @@ public final class ImagePlanner {
         forEachUse(proxyParts.proxies().added(), proxyParts.routes().added(), groups::claim);
     }
 
-    /** Returns the previous results for the proxies that were changed or removed, by proxy name. */
+    /** Returns the previous plan's entries for the proxies that were changed or removed since, by proxy name. */
     private Map<String, ProxyPart> changed(Map<Proxy, ProxyPart> unaffected) {
         Set<ProxyPart> kept = Collections.newSetFromMap(new IdentityHashMap<>());
         for (Proxy proxy : desired.proxies()) {
@@ -150,7 +150,7 @@ public final class ImagePlanner {
         forEachUse(proxyParts.proxies().removed(), proxyParts.routes().removed(), groups::release);
     }
 
-    /** Calls the visitor once for each reference to a target group, from a proxy's default group or a route key. */
+    /** Calls the visitor once per use of a target group: for each proxy's default group, and for each route key. */
     private static void forEachUse(List<ProxyPart> proxies, List<RoutePart> routes, Consumer<GroupKind> visitor) {
         proxies.forEach(part -> visitor.accept(part.defaultGroup().kind()));
         routes.forEach(
@@ -179,7 +179,7 @@ public final class ImagePlanner {
                     .forEach(key ->
                             groups.switches(groups.of(route.group().kind()), Optional.ofNullable(routes.get(key))));
         }
-        if (!isPreviousInstalled) { // the kernel's maps may differ from the previous plan, so examine both
+        if (!isPreviousInstalled) { // look for old groups in both the previous plan and the kernel's maps
             for (Image image : List.of(previous.image(), installed.image())) {
                 image.services()
                         .forEach((key, service) ->

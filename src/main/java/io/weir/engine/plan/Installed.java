@@ -9,10 +9,10 @@ import java.util.function.Supplier;
 /**
  * The current state of the data path, which the planner needs in order to reuse ids and detach interfaces safely.
  *
- * @param image the contents of the maps. Ids that appear in the maps are not reused
+ * @param image the contents of the BPF maps. An id is not reused while it appears in these maps
  * @param idleTargets the indices of targets without flows
  * @param oldestFlows supplies the age of each proxy's oldest flow, by proxy id. Each call scans the flow table
- * @param checksRetiring whether it is time to check if interfaces without listeners still have connections
+ * @param checksRetiring whether to check now for remaining connections on interfaces that have lost their listeners
  */
 public record Installed(
         Image image, Set<Integer> idleTargets, Supplier<Map<Integer, Duration>> oldestFlows, boolean checksRetiring) {

@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Updates the bits that mark listener ports in the port map. The data path needs these bits to recognize packets of
- * established flows. The bits of a removed listener therefore stay set while any of its former targets has flows.
+ * Updates the bits that mark listener ports in the port map. The data path looks up a client packet's flow only if the
+ * destination port is marked. So a removed listener's bits stay set while any of its former targets has flows.
  */
 final class ListenerPorts {
 
@@ -44,7 +44,7 @@ final class ListenerPorts {
     /**
      * Marks the ports of new listeners, and unmarks the ports of removed listeners that have no flows left.
      *
-     * @param claimed the indices of the targets that the added proxies use, by listener port
+     * @param claimed for each listener port, the target indices that the added proxies use
      * @param gone the target indices that were just freed
      */
     void settle(List<ProxyPart> added, Map<PortRange, Set<Integer>> claimed, Set<Integer> gone) {
@@ -109,9 +109,9 @@ final class ListenerPorts {
     }
 
     /**
-     * Recovers the listener ports from the maps after a restart. The port map stores only single ports. The settings
-     * map marks each block of 1,024 ports that overlaps a port range. In a marked block, adjacent ports with the same
-     * bits are merged into a range.
+     * Recovers the listener ports from the BPF maps after a restart. The port map has bits for each port, but does not
+     * record ranges. The settings map marks each block of 1,024 ports that overlaps a listener's range. Within those
+     * blocks, this method merges adjacent ports with equal bits into a range.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The computed map entries of one proxy. The next update reuses this object if nothing that affects the proxy has
- * changed. Otherwise it reuses only the unchanged groups and routes.
+ * The BPF map entries computed for one proxy, cached for the next update of the maps. That update reuses the whole
+ * object if the proxy is unaffected. Otherwise it reuses only the unchanged target groups and routes.
  *
  * @param listeners the map keys of the listeners; empty if the proxy's interface does not exist
  * @param defaultGroup the group for connections that match no route

@@ -72,7 +72,7 @@ final class ProxyParts {
         return routes;
     }
 
-    /** Returns the indices of the targets that the recomputed groups use, by listener port. */
+    /** Returns the target indices in all recomputed target groups, keyed by the port range of their listener. */
     Map<PortRange, Set<Integer>> claimed() {
         return claimed;
     }
@@ -158,7 +158,7 @@ final class ProxyParts {
             return part;
         }
 
-        /** Whether any source route matches a host name. If none did before, only the changed routes are examined. */
+        /** Whether any source route is given by host name. If the proxy had none before, checks only changed routes. */
         private boolean hasHosts(int[] positions) {
             boolean all = before.filter(ProxyPart::hasHosts).isPresent();
             for (int i = 0; i < positions.length; i++) {
@@ -226,7 +226,7 @@ final class ProxyParts {
             return part;
         }
 
-        /** @param sameKeys whether the route's previous map keys are still valid and can be reused */
+        /** @param sameKeys whether the keys of {@code last} in the route map are still valid and can be reused */
         private RoutePart.OfSource route(SourceRoute route, Optional<RoutePart.OfSource> last, boolean sameKeys) {
             List<Cidr> prefixes = state.observed().prefixes(route.source());
             List<RouteKey> own = sameKeys && last.isPresent() ? last.get().keys() : keys(prefixes);
@@ -255,7 +255,7 @@ final class ProxyParts {
         }
 
         /**
-         * @param same whether the value of {@code served} is unchanged since the previous update
+         * @param same whether {@code served} has the same value as when the group was last computed
          * @param served whether a listener or route uses the group. An unused group gets no Maglev tables
          */
         private GroupPart group(
@@ -294,7 +294,7 @@ final class ProxyParts {
             return targets.isKnown(endpoint) ? targets.index(endpoint) : 0;
         }
 
-        /** Allocates indices for a group's targets. A link-local target gets no new index if its NIC is missing. */
+        /** Allocates indices for a group's targets. Skips new link-local targets whose interface does not exist. */
         private int[] claim(GroupPlan plan) {
             int bits = PortBits.target(proxy.listen().protocols());
             int[] indices = plan.targets().stream()

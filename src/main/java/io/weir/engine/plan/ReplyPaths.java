@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Counts how many targets send their replies through each interface.
  *
- * @param paths the interface of each target at the time of counting. A different map instance causes a recount
+ * @param paths the interface of each target. All targets are counted again when this map is replaced by another object
  * @param targets the number of targets, by interface name
  */
 public record ReplyPaths(Optional<Map<Endpoint, String>> paths, Map<String, Integer> targets) {

@@ -27,12 +27,12 @@ import java.util.stream.Stream;
 public record Retirements(
         Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited, long startedAt) {
 
-    /** A margin added to flow ages, which are whole seconds. It also covers flows that begin during an update. */
+    /** Added to a flow's age, because ages are in whole seconds and a flow may begin while the maps are updated. */
     private static final long MARGIN_MS = 2_000;
 
     /**
-     * Reads from the maps which interfaces stay attached only for old connections. The maps do not store when an
-     * interface lost its listeners, so each interface waits for all flows that exist now.
+     * Recovers the retiring interfaces (attached, but without listeners) from the BPF maps. The maps do not store when
+     * an interface lost its listeners. So each interface stays attached until all flows that exist now have ended.
      */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();

@@ -8,7 +8,7 @@ import java.util.Set;
 /** Defines how long a freed id or table in the BPF maps must stay unused before it is allocated again. */
 public final class ReuseDelay {
 
-    /** The reuse delay for group ids and tables. A packet in flight can refer to them for only microseconds. */
+    /** The reuse delay for group ids and Maglev tables. It far exceeds the microseconds that a packet uses them. */
     static final long IN_FLIGHT_MS = 2_000;
 
     private static final Duration TARGET = Duration.ofSeconds(60);
@@ -16,8 +16,8 @@ public final class ReuseDelay {
     private ReuseDelay() {}
 
     /**
-     * Returns the reuse delay for a target's index. It is at least twice the SYN timeout, because half-open flows refer
-     * to the index but are not counted as active.
+     * Returns how long a freed target index must stay unused. The delay is at least twice the SYN timeout, so that
+     * half-open flows expire first. They use the index, but are missing from the count of active flows.
      */
     static long targetMs(Settings settings) {
         Duration syn = settings.timeouts().syn();

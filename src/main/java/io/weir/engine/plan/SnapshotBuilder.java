@@ -35,7 +35,7 @@ public final class SnapshotBuilder {
         return Collections.unmodifiableMap(names);
     }
 
-    /** Builds a proxy's status. The route lists are views, because copying ten thousand routes would be slow. */
+    /** Builds a proxy's status. The route lists are not copied, because a proxy can have ten thousand routes. */
     static ProxyStatus proxy(
             Proxy proxy,
             int number,

@@ -38,7 +38,7 @@ final class TableNumbers {
     private final long now;
 
     /**
-     * @param inMaps the tables that the kernel uses. Some of them may be missing from {@code before}
+     * @param inMaps the Maglev tables now in the BPF maps, including any that {@code before} does not list
      * @param indices returns the map index of each target
      */
     TableNumbers(Ids.Tables before, Collection<Slice> inMaps, long now, ToIntFunction<Endpoint> indices) {
@@ -70,7 +70,7 @@ final class TableNumbers {
             return Slice.EMPTY;
         }
         for (int size : demand.sizes()) {
-            // Skip the lookup if no existing table has this size, because hashing a large group's key is slow.
+            // A lookup hashes all targets of the group, which is slow. So skip it if no table has this size.
             Slice known =
                     sizes.containsKey(size) ? tables.get(new TableKey(demand.members(), size, demand.order())) : null;
             if (known != null) {
@@ -87,7 +87,7 @@ final class TableNumbers {
         return slice;
     }
 
-    /** Finds an existing table with the same contents, such as one from before a restart, or allocates a new table. */
+    /** Allocates a Maglev table, unless an identical one exists. Tables from before a restart are also reused. */
     private Slice findOrAllocate(TableDemand demand) {
         Map<Integer, Slots> filled = new HashMap<>();
         for (int size : demand.sizes()) {

@@ -5,8 +5,8 @@ package io.weir.engine.plan;
 public enum TableOrder {
     /** Maglev hashing of the targets' addresses and ports. */
     BY_ENDPOINT,
-    /** Maglev hashing of the addresses alone, so that a client gets the same host in all groups. */
+    /** Maglev hashing of the targets' addresses without ports, so that a client gets the same host in all groups. */
     BY_HOST,
-    /** Weighted round robin. Least connections also uses this layout, because it reflects the weights exactly. */
+    /** Weighted round robin. The slot counts match the weights exactly, so least connections uses this layout too. */
     ROUND_ROBIN
 }

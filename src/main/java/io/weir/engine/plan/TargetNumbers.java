@@ -27,7 +27,7 @@ final class TargetNumbers {
     private final Set<Integer> changed = new LinkedHashSet<>();
     private final Set<Integer> changedPorts = new LinkedHashSet<>();
 
-    /** @param inMaps the target indices that the kernel uses. Some of them may be missing from {@code before} */
+    /** @param inMaps the target indices now in the BPF maps, which may include some that {@code before} lacks */
     TargetNumbers(Ids.Targets before, Set<Integer> inMaps) {
         targets = before.ids().edit();
         endpoints = before.endpoints().edit();

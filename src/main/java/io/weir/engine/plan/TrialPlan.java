@@ -35,7 +35,7 @@ public final class TrialPlan {
         return shortage(desired, Map.of());
     }
 
-    /** Describes what would not fit if each host name had one address. Empty if all fits or there are no names. */
+    /** Like {@link #shortage(Desired)}, but counts one address per host name. Empty if no target has a host name. */
     public static Optional<String> shortageWithNames(Desired desired) {
         Map<String, List<IpAddress>> names = new HashMap<>();
         desired.proxies().stream()

@@ -30,10 +30,10 @@ record WeightInputs(
     }
 
     /**
-     * Whether the target is chosen by hashing only the client's address. This is also needed with a persistence table,
-     * because a new client's parallel connections must reach the same target before the table has an entry.
+     * Whether the hash that selects a target covers only the client's address. A proxy with a persistence table needs
+     * this too: until the table has an entry, only the hash keeps a client's parallel connections on one target.
      *
-     * @param isPersistent the group's own {@code :session-persistence}
+     * @param isPersistent whether the target group sets {@code :session-persistence}
      */
     boolean isByClient(boolean isPersistent) {
         return isPersistent || storesClients && algorithm.hashes();

@@ -39,7 +39,7 @@ public final class MapSlices implements AutoCloseable {
 
     MapSlices(BpfMap map, int entries) {
         this.map = map;
-        // The kernel's batch cursor is a bucket number for a hash map, and a key for a trie.
+        // The kernel keeps its position in the cursor: a bucket number for a hash map, or a key for an LPM trie.
         this.cursor = arena.allocate(Math.max(8, map.keySize()), 8);
         this.batch = new Batch(map, Math.min(entries, Math.max(1, map.info().maxEntries())), arena);
     }

@@ -111,7 +111,7 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     public OptionalInt query() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = options(arena);
-            // Without clsact, the kernel returns EINVAL.
+            // The kernel returns EINVAL if the interface has no clsact qdisc.
             Set<Integer> absent = Set.of(Errno.ENOENT, Errno.EINVAL, Errno.ENODEV);
             int result = QUERY.checkExcept(absent, "querying " + this, hook(arena), options);
             return result < 0 ? OptionalInt.empty() : OptionalInt.of(options.get(JAVA_INT, PROGRAM_ID));

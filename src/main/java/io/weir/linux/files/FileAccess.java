@@ -21,7 +21,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
     public static FileAccess of(Path file) {
         try {
             Path real = file.toRealPath();
-            Optional<Entry> found = Entry.of(real).filter(Entry::isFile); // ignore pipes, which are temporary
+            Optional<Entry> found = Entry.of(real).filter(Entry::isFile); // skip a pipe, as it is only temporary
             if (found.isEmpty()) {
                 return NONE;
             }
@@ -29,7 +29,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
             boolean isReached = folders.stream().allMatch(Entry::othersEnter);
             return new FileAccess(
                     isReached && found.get().othersRead(),
-                    replaceable(folders(file.toAbsolutePath().normalize())) // check the unresolved path too
+                    replaceable(folders(file.toAbsolutePath().normalize())) // also check the path with its symlinks
                             .or(() -> replaceable(folders))
                             .or(() -> Optional.of(real)
                                     .filter(_ -> isReached && found.get().othersWrite())));
@@ -38,7 +38,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
         }
     }
 
-    /** Returns the topmost parent directory whose entries other users can replace. */
+    /** Returns the directory closest to the root in which other users can replace files or subdirectories. */
     private static Optional<Path> replaceable(List<Entry> folders) {
         return folders.stream()
                 .takeWhile(Entry::othersEnter)

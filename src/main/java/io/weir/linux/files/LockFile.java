@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  * Provides locks between processes. Each lock is one byte of a file that only its owner can open. The kernel releases a
  * lock when its process exits.
  *
- * <p>Earlier Weir versions take an exclusive lock on a different, world-readable file. To exclude them, this class also
- * takes a shared lock on that legacy file. Other users cannot block this, because read access allows only shared locks.
+ * <p>Earlier Weir versions take an exclusive lock on a different, world-readable file. This class takes a shared lock
+ * on that file to keep them out. Only an exclusive lock could block that, and other users cannot take one, because it
+ * needs write access.
  */
 public final class LockFile {
 
@@ -25,7 +26,7 @@ public final class LockFile {
     private final Path file;
     private final Path former;
 
-    /** The file stays open, because closing any of its descriptors drops all of this process's locks (fcntl(2)). */
+    /** Never closed: closing any descriptor of a file releases all of the process's locks on it (fcntl(2)). */
     private @Nullable FileChannel opened;
 
     private @Nullable FileChannel formerOpened;
@@ -121,8 +122,8 @@ public final class LockFile {
 
     /**
      * Finds the process that holds a lock, in /proc/locks lines such as {@code 1: POSIX ADVISORY WRITE 4711 00:1a:123
-     * 99 99}. The last fields are the pid, device:inode, first byte and last byte. A file on another file system can
-     * have the same inode, so only trusted processes are accepted.
+     * 99 99}. The last fields are the pid, device:inode, first byte and last byte. Only the inode is compared, so a
+     * lock on another file system can match too. Untrusted processes are thus ignored.
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
         return locks.map(line -> line.trim().split(" +"))

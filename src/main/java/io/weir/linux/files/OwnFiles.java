@@ -93,7 +93,7 @@ public final class OwnFiles {
         return SafePath.resolve(directory);
     }
 
-    /** Overrides a strict umask for a file in /run/weir, because other users' scripts must read these files. */
+    /** Sets the exact permissions in /run/weir, ignoring the umask. Other users' scripts must read these files. */
     private static void openToReaders(Path created, Set<PosixFilePermission> permissions) throws IOException {
         if (created.startsWith(RUN)) {
             Files.setPosixFilePermissions(created, permissions);
@@ -129,7 +129,7 @@ public final class OwnFiles {
         return lines.stream().map(line -> line + "\n").collect(Collectors.joining());
     }
 
-    /** Atomically replaces a file or symlink. Outside /run/weir, stricter permissions of the old file are kept. */
+    /** Atomically replaces a file or symlink. Outside /run/weir, permissions are never wider than the old file's. */
     public static void replace(Path path, String text, String permissions) throws IOException {
         Path file = name(path);
         write(file.resolveSibling(file.getFileName() + ".new"), file, text, permissions);
@@ -145,8 +145,8 @@ public final class OwnFiles {
     }
 
     /**
-     * Replaces a file in a directory that another user owns. The file is written outside that directory and then
-     * renamed into it, so that the owner cannot redirect the write. An existing file is kept as {@code oldName}.
+     * Replaces a file in a directory that another user owns. That user could redirect a write with a symlink, so the
+     * file is written outside the directory and then renamed into it. The old file is kept as {@code oldName}.
      */
     public static void moveInto(Path directory, String name, String text, String oldName) throws IOException {
         Path foreign = name(directory);
@@ -199,7 +199,7 @@ public final class OwnFiles {
         assignToServiceUser(file);
     }
 
-    /** Atomically creates a file with its content. If another process creates the file first, its content is kept. */
+    /** Atomically creates a file with the given text. If the file already exists, it is left unchanged. */
     public static void create(Path path, String text, String permissions) throws IOException {
         Path file = placeFor(path);
         Path temporary = file.resolveSibling(
@@ -267,8 +267,8 @@ public final class OwnFiles {
     }
 
     /**
-     * Removes group and world write permission from a directory of this user, if untrusted users can write to it. A
-     * process with umask 0 may have created the directory that way.
+     * Removes group and world write permission from a directory, if this user owns it and untrusted users can write to
+     * it. A process with umask 0 may have created the directory with those permissions.
      */
     public static void close(Path path) throws IOException {
         narrow(Entry.of(existing(path)).filter(entry -> entry.isDirectory() && !entry.isSticky()));
@@ -280,7 +280,7 @@ public final class OwnFiles {
         if (Entry.of(existing(directory)).filter(OwnFiles::isOwn).isEmpty()) {
             return;
         }
-        try (Stream<Path> held = Files.list(directory)) { // safe now: others can no longer replace entries
+        try (Stream<Path> held = Files.list(directory)) { // after close(), untrusted users cannot swap entries
             for (Path each : held.toList()) {
                 if (Files.isDirectory(each, LinkOption.NOFOLLOW_LINKS)) {
                     closeAll(each);

@@ -29,8 +29,8 @@ final class SafePath {
     }
 
     /**
-     * Returns the path with symlinks resolved. It need not exist. The file itself may belong to another user, so a
-     * caller that trusts its content must also call {@link #requireOwner}.
+     * Returns the path with symlinks resolved. The file need not exist, and it may belong to an untrusted user. A
+     * caller that relies on the file's content must therefore also call {@link #requireOwner}.
      *
      * @throws UntrustedFileException if an untrusted user owns or could replace a directory or symlink on the path
      */
@@ -47,7 +47,7 @@ final class SafePath {
             Path name = remaining.pop();
             if (name.toString().equals("..")) {
                 current = Optional.ofNullable(current.getParent()).orElse(current);
-                isShared = true; // assume that other users can write to the parent directory
+                isShared = true; // the parent's permissions are not rechecked, so assume that others can write to it
             } else if (!name.toString().isEmpty() && !name.toString().equals(".")) {
                 Optional<Entry> entry = Entry.of(current.resolve(name));
                 if (entry.isEmpty()) {
@@ -89,8 +89,8 @@ final class SafePath {
     }
 
     private void require(Entry entry) throws IOException {
-        // A regular file cannot redirect to another file, so any user may own it (logrotate changes owners). This does
-        // not apply in a directory that other users can write to.
+        // Any user may own a regular file (logrotate changes owners), because it cannot redirect to another file.
+        // However, in a directory that other users can write to, even a regular file needs a trusted owner.
         if (!entry.isFile() || isShared) {
             requireOwner(entry, trust);
         }

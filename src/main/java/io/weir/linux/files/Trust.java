@@ -62,8 +62,8 @@ record Trust(int self, Set<Integer> users, Set<Integer> groups) {
     }
 
     /**
-     * Whether the Weir service runs as this user. The service's user is the owner of /run/weir, which only root can
-     * set. When root runs a command, the command trusts that user, and must create only files that the user can access.
+     * Whether the Weir service runs as this user, that is, whether the user owns /run/weir. Only root can set that
+     * owner, so commands run by root trust this user. Such commands must keep their new files accessible to the user.
      */
     static boolean isServiceUser(int user) throws IOException {
         return Entry.of(OwnFiles.RUN)

@@ -11,7 +11,7 @@ import java.util.Map;
  */
 final class NeighbourChanges {
 
-    /** The maximum size of {@link #addresses}. A full map is cleared, which costs one extra route lookup per flow. */
+    /** The size limit of {@link #addresses}. Clearing a full map only makes each flow look up its route once more. */
     private static final int MAX_NEIGHBOURS = 65536;
 
     private final Map<Key, ByteBuffer> addresses = new HashMap<>();
@@ -34,7 +34,7 @@ final class NeighbourChanges {
         Key key = new Key(entry.interfaceIndex(), ByteBuffer.wrap(entry.address()));
         ByteBuffer address = ByteBuffer.wrap(entry.mac());
         if (isDeleted || !address.hasRemaining()) {
-            // Ignore a failed resolution of an unknown neighbour, because no next hop was cached for it.
+            // A failed ARP or NDP lookup matters only if the MAC was known. Otherwise no next hop was cached.
             return addresses.remove(key) != null || address.hasRemaining();
         }
         if (addresses.size() >= MAX_NEIGHBOURS) {

@@ -99,7 +99,7 @@ public final class Neighbours implements AutoCloseable {
                         : OptionalInt.empty());
     }
 
-    /** Starts address resolution, as sending a packet would. A permanent, managed or learned entry is reset. */
+    /** Starts address resolution, as sending a packet would. Clears an entry's permanent, managed or learned status. */
     public void use(int interfaceIndex, byte[] address) {
         socket.change(
                 "probing a neighbour",

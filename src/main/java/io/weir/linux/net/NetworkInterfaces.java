@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The network interfaces in the network namespace of the calling thread. They are read by ioctl, because /sys/class/net
- * shows the namespace in which it was mounted.
+ * The network interfaces in the network namespace of the calling thread. They are read by ioctl, not from
+ * /sys/class/net. That directory shows the namespace in which sysfs was mounted, which may be a different one.
  */
 public final class NetworkInterfaces {
 

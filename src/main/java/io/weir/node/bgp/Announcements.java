@@ -21,9 +21,9 @@ public final class Announcements {
 
     private record Route(int table, IpAddress vip) {}
 
-    /** Reads the routes that earlier processes have left. */
+    /** Reads the blackhole routes that earlier Weir processes with the same BPF pin path have left in the kernel. */
     public Announcements(Path pinPath) {
-        // A hash of the pin path serves as the route metric, to identify this node's routes. It must be positive.
+        // This node recognizes its routes by their metric, which is a hash of the pin path. It must be positive.
         this.routes = new BlackholeRoutes((int) (PinLock.position(pinPath) >>> 1 | 1));
         routes.all().forEach(route -> present.add(new Route(route.table(), IpAddress.ofBytes(route.destination()))));
     }

@@ -43,7 +43,7 @@ public final class ConnectionResets {
     private final DataPathCounts counts;
     private Snapshot seen = Snapshot.NONE;
 
-    /** The connection count of each failed or removed target. Only a rising count causes a new flow table scan. */
+    /** The connection counts of failed or removed targets. The flow table is scanned again if a count rises. */
     private Map<Place, Long> countsAtLastScan = Map.of();
 
     /** The failed targets that were still receiving new connections, because no healthy target was available. */
@@ -91,8 +91,8 @@ public final class ConnectionResets {
         serving.keySet().stream()
                 .filter(place -> !healthy.contains(place))
                 .forEach(place -> out.putIfAbsent(place, 0L));
-        // If all targets have failed, they still get new connections. Do not reset those connections until another
-        // target is available.
+        // If all targets have failed, they still get new connections as a last resort. Those connections are reset only
+        // once a healthy target is available.
         Set<Place> due = out.keySet().stream()
                 .filter(place -> !countsAtLastScan.containsKey(place)
                         || (out.getOrDefault(place, 0L) > countsAtLastScan.getOrDefault(place, 0L)
@@ -120,8 +120,10 @@ public final class ConnectionResets {
     }
 
     /**
-     * @param directReturn the numbers of the proxies in {@code :dsr} mode. Their closing flows are reset too, because
-     *     the server may still be sending after the client's FIN
+     * Resets the TCP connections to the given targets. In direct server return, closing connections are reset too,
+     * because the server may still be sending after the client's FIN.
+     *
+     * @param directReturn the numbers of the proxies in {@code :dsr} mode
      */
     private void reset(Set<Place> places, Set<Integer> directReturn) {
         List<Flow> ended = new ArrayList<>();

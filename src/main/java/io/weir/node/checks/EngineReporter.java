@@ -42,7 +42,7 @@ final class EngineReporter implements HealthProber.Sink {
             }
             case CheckResult.Failed failed -> failed(target, failed);
             case CheckResult.NotMade notMade -> {
-                // Report UNKNOWN, so that a starting node stops waiting for this target's first result.
+                // The check could not run. Report UNKNOWN, or startup would keep waiting for a first result.
                 if (engine.state().checks().awaitsFirstCheck(target)) {
                     report(target, new Checked(Status.UNKNOWN, notMade.message()));
                 }
@@ -57,8 +57,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // Report again if the fault has moved between this host and the target. This also corrects the status after a
-        // restart, because the state file does not record where the fault was.
+        // A check fails either because this host has no route (a local fault) or because of the target. Report again if
+        // that cause has changed. This also restores the cause after a restart, as the state file omits it.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

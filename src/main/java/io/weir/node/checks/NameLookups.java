@@ -55,7 +55,7 @@ final class NameLookups implements AutoCloseable {
     /**
      * Resolves the names of the first configuration, and waits for the results.
      *
-     * @param optionalHosts host names that may be unresolved at this start, although the configuration requires them
+     * @param optionalHosts host names that the configuration requires, but whose failed lookup must not stop this start
      * @throws RefusedException if neither DNS nor the cache file has an address for a required name
      */
     void start(Desired desired, Set<String> optionalHosts) {
@@ -103,7 +103,7 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** Sets the host names to refresh from the proxies' targets. Also caches the addresses of source routes. */
+    /** Sets the targets' host names to refresh. Also saves the addresses of source routes' host names to the cache. */
     void update(List<ProxyStatus> proxies, Settings settings) {
         watch.setRoom(AddressRoom.of(
                 new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), settings), Heap.LIMIT));
@@ -136,7 +136,7 @@ final class NameLookups implements AutoCloseable {
             results.tell(status);
         }
 
-        /** Reports known addresses even after a failed lookup, as the engine may lack those from the cache file. */
+        /** Sends the known addresses despite the failure. The engine lacks them if they came from the cache file. */
         @Override
         public void failed(NameStatus status) {
             if (!status.isUnresolved()) {
@@ -160,7 +160,7 @@ final class NameLookups implements AutoCloseable {
         }
     }
 
-    /** Returns a target for each current or former address of these proxies' host names. */
+    /** Returns the targets that the proxies' host names resolve to now, or resolved to earlier. */
     Set<ProxyTarget> remembered(List<ProxyStatus> proxies) {
         Set<ProxyTarget> remembered = new HashSet<>();
         for (ProxyStatus status : proxies) {

@@ -43,7 +43,7 @@ final class TargetChecks implements AutoCloseable {
     /** The checks of all configured targets, including those that peers run. */
     private volatile Map<ProxyTarget, Probe> configured = Map.of();
 
-    /** The targets at former addresses of host names, which DNS may return again. Guarded by {@code this}. */
+    /** The targets whose address DNS no longer returns, but may return again. Guarded by {@code this}. */
     private Set<ProxyTarget> former = Set.of();
 
     /** For each target that peers check instead of this node, the IDs of those peers. */
@@ -69,7 +69,7 @@ final class TargetChecks implements AutoCloseable {
     /**
      * Takes the targets to check from the snapshot.
      *
-     * @param remembered the targets at current and former addresses of host names; these targets keep their status
+     * @param remembered the targets that DNS returns now or returned earlier; they keep their health status
      */
     synchronized void update(Snapshot snapshot, Settings settings, Set<ProxyTarget> remembered) {
         Map<ProxyTarget, Probe> probes = probes(snapshot.proxies(), settings);
@@ -89,7 +89,7 @@ final class TargetChecks implements AutoCloseable {
     /** Builds the check of each target. If a target is in several groups of a proxy, the first group's check wins. */
     private static Map<ProxyTarget, Probe> probes(List<ProxyStatus> proxies, Settings settings) {
         Map<ProxyTarget, Probe> probes =
-                // Keep the order, so that the targets of one group are checked at about the same time.
+                // Keep the insertion order, so that the targets of one group are checked at about the same time.
                 new LinkedHashMap<>();
         for (ProxyStatus proxy : proxies) {
             if (proxy.proxy().isChecked(settings)) {
@@ -108,15 +108,15 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Selects the targets that this node checks. A target that is assigned to peers is included only if it is new, or
-     * if any node has seen it fail.
+     * Selects the targets that this node checks. It skips a target that is assigned to peers, but only while the target
+     * is healthy on this node and no peer reports a failed check.
      */
     private void updateLocal(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> absent, CheckResults results) {
         Map<ProxyTarget, Probe> remaining = new LinkedHashMap<>(probes);
         checkedByPeers.keySet().stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(local) || !absent.equals(former)) {
             local = remaining;
-            prober.setTargets(remaining, absent, results::status); // from now on, only these targets are reported
+            prober.setTargets(remaining, absent, results::status); // the prober stops reporting other targets
         }
     }
 
@@ -140,7 +140,7 @@ final class TargetChecks implements AutoCloseable {
         listener.accept(enabledChecks(probes));
     }
 
-    /** Resends any status that the engine lacks. The engine forgets a target that is removed and then added again. */
+    /** Reports health statuses again if the engine lost them, as it does when a target is removed and added again. */
     private void reportForgotten(CheckResults results) {
         prober.reportAgain(local.keySet().stream()
                 .filter(target -> results.status(target) == HealthTrack.Status.UNKNOWN)

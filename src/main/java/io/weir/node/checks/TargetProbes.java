@@ -80,7 +80,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         seen = next;
     }
 
-    /** Reads the engine's snapshot inside the lock, so that a slow thread cannot apply an outdated configuration. */
+    /** Updates the checks and lookups. The snapshot is read under the lock, so updates apply in order. */
     private synchronized void update() {
         CheckResults results = engine.state().checks();
         Snapshot snapshot = engine.snapshot();
@@ -96,7 +96,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         }
     }
 
-    /** Returns a message while a starting node waits for its first check results. Returns empty ever after. */
+    /** Returns a message while a starting node waits for its first check results. After that, always returns empty. */
     public Optional<String> firstChecks() {
         if (hasFirstResults) {
             return Optional.empty();
@@ -127,7 +127,10 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         checks.listen(listener);
     }
 
-    /** Sets the targets that peers check, and keeps their status. If peers drop a target, this node checks it now. */
+    /**
+     * Sets the targets that peers check instead of this node. The targets keep their health status. If a target is no
+     * longer listed, this node checks it immediately.
+     */
     @Override
     public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
         checks.setCheckedByPeers(targets);

@@ -13,7 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Tells the data path to send a health check to the VIP on a target that uses direct server return. */
+/** Makes the data path send a health check like client traffic in direct server return: addressed to the VIP. */
 public record DsrCheckRoutes(CheckTable table) {
 
     public void put(int ownPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException {
@@ -30,8 +30,8 @@ public record DsrCheckRoutes(CheckTable table) {
     }
 
     /**
-     * Chooses the check's source address from the listener's interfaces, so that replies pass the data path. Prefers an
-     * address with a shorter prefix, because a /32 or /128 is probably another VIP.
+     * Chooses the check's source address from the listener's interfaces, so that the data path sees the replies.
+     * Prefers an address with a shorter prefix, because a /32 or /128 is probably another VIP.
      */
     private static IpAddress client(Listen listen, IpAddress vip) throws IOException {
         List<String> interfaces = listen.interfacesAmong(HostListeners.networks());

@@ -13,14 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Provokes a segment from both endpoints of a TCP connection, by sending them empty segments with wrong sequence
- * numbers. An endpoint that has the connection answers with a correctly numbered ACK (RFC 9293, section 3.10.7.4);
- * otherwise it answers with an RST. The data path acts on the answers: see {@code bpf/flow/probe.h} and {@code
- * bpf/deleted.h}. These probes are unrelated to health checks and to {@code bpf/mode/proxy_guard.h}.
+ * Probes both endpoints of a TCP connection with empty segments that have wrong sequence numbers. An endpoint answers
+ * with a correct ACK if it knows the connection (RFC 9293, section 3.10.7.4), and otherwise with an RST. {@code
+ * bpf/flow/probe.h} and {@code bpf/deleted.h} handle the answers. The probes are unrelated to health checks and to
+ * {@code bpf/mode/proxy_guard.h}.
  *
- * <p>Connection tracking in a NAT or a firewall drops an ACK outside the window, but passes a retransmitted handshake.
- * So the client is sent a SYN-ACK, and the target of a deleted connection is sent a SYN. The target of any other
- * connection is sent an ACK, because a SYN could open a new connection that lacks the PROXY header.
+ * <p>NATs and stateful firewalls drop an out-of-window ACK, but pass what looks like a retransmitted handshake. So the
+ * probe to the client is a SYN-ACK. The probe to the target is a SYN only if Weir is aborting the connection. Otherwise
+ * it is an ACK, because a SYN could open a new connection that lacks the PROXY header.
  */
 public final class EndpointProbes {
     private static final Logger LOG = LoggerFactory.getLogger(EndpointProbes.class);

@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Finds targets that clients can reach directly on every port. This is possible because Weir enables IP forwarding. If
- * the firewall's effect is unknown, this class either says so in its warning or gives no warning.
+ * Finds targets that clients can reach directly, on every port, because Weir enables IP forwarding. If it is unknown
+ * whether the firewall blocks such traffic, the warning has a caveat or is omitted.
  *
  * @param passes whether the firewall lets a packet through
  * @param caveat the text that precedes the warning if the firewall's effect is uncertain
@@ -87,7 +87,7 @@ public record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Pr
         return exposed.isEmpty() ? Optional.empty() : Optional.of(warning(from, List.copyOf(exposed)));
     }
 
-    /** Excludes targets on the clients' own link, which are reachable anyway, and addresses that are not routed. */
+    /** Whether forwarding exposes the target. Targets on the clients' link, and unroutable ones, do not count. */
     private boolean isExposed(String from, Endpoint target, Map<Endpoint, String> paths) {
         String to = paths.get(target);
         return to != null

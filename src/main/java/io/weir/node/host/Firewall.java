@@ -85,7 +85,7 @@ final class Firewall {
         return new Firewall(new ObjectMapper().readTree(json));
     }
 
-    /** Whether the table may be disabled. Any unknown flag counts as "dormant", as some nft versions misname it. */
+    /** Whether the table may be disabled ("dormant"). Some nft versions misname that flag, so unknown flags count. */
     private static boolean mayBeDormant(JsonNode table) {
         return !table.path("flags").toString().matches("(owner|persist|[\\[\\]\", ])*");
     }

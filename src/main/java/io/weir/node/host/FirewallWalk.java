@@ -65,7 +65,7 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
         return mayStopPacket(rule) ? Optional.of(Outcome.UNSURE) : Optional.empty();
     }
 
-    /** Whether a rule without a verdict may still stop the packet. Examples are iptables extensions and redirects. */
+    /** Whether a rule without a verdict may still stop the packet, as a redirect or an iptables extension can. */
     private boolean mayStopPacket(JsonNode rule) {
         JsonNode last = rule.path("expr").path(rule.path("expr").size() - 1);
         return wanted == Outcome.ACCEPTED
@@ -96,8 +96,8 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     }
 
     /**
-     * Applies a rule's verdict. It may be unknown whether the rule matches. If such a rule leads to the {@code wanted}
-     * outcome, evaluation continues, because that outcome is certain only if the later rules lead to it too.
+     * Applies a rule's verdict. Suppose that the verdict is the {@code wanted} outcome, but it is unknown whether the
+     * rule matches. The packet might then skip the rule, so the later rules must lead to that outcome too.
      */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

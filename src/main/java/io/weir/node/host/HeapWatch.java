@@ -38,7 +38,7 @@ public final class HeapWatch {
     }
 
     /**
-     * Whether at least half of the old generation may be garbage.
+     * Whether a collection is due, because the old generation has more than doubled since the last one.
      *
      * @param used bytes in use now
      * @param bytesAfterLastGc bytes in use after the last collection

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * Finds the VIPs that VRRP has assigned to this host. Works without a running node.
  *
  * <p>The result is based on the addresses of the interfaces, because keepalived's last report may be stale. If
- * keepalived is not running, and its last report was STOP or there is none, the addresses are assumed to be static.
+ * keepalived is not running and its last report (if any) was STOP, the addresses count as static, not as VIPs.
  */
 public final class HeldVips {
 
@@ -38,8 +38,8 @@ public final class HeldVips {
     private HeldVips() {}
 
     /**
-     * Returns the VIPs that are on this host and that the pinned data path listens on. If the listeners' addresses are
-     * unknown, returns the VRRP instances in the MASTER role instead.
+     * Returns the listener addresses in the pinned maps that are assigned to this host. If the listeners' addresses are
+     * unknown, describes the VIPs by the names of the VRRP instances in the MASTER role.
      */
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
@@ -80,7 +80,7 @@ public final class HeldVips {
                         .toList();
     }
 
-    /** Returns the listeners' addresses: no value if nothing is pinned, or an empty set if the pins are unreadable. */
+    /** Returns the listeners' addresses. No pinned maps give no value, and unreadable maps give an empty set. */
     private static Optional<Set<Optional<IpAddress>>> listeners(Path pinPath) {
         try {
             return PinnedDataplane.open(pinPath).map(HeldVips::listeners);

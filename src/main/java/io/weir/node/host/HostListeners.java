@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Determines on which of this host's current interfaces each listener receives traffic. In the result, each listener
- * names its interfaces explicitly and has at most one VIP.
+ * Finds the network interfaces on which each listener receives traffic. Each resulting listener names its interfaces
+ * explicitly and has at most one VIP.
  */
 public final class HostListeners {
     private HostListeners() {}

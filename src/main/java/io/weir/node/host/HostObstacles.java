@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Finds host settings that block the traffic of a configuration or a running node, or that expose its targets. */
+/** Finds host settings that block Weir's traffic, or that let clients bypass Weir and reach the targets directly. */
 public final class HostObstacles {
 
     private final Obstacles host = Obstacles.ofThisHost();
@@ -49,7 +49,7 @@ public final class HostObstacles {
                 checkSources((sources, served) -> sources.of(served.proxy(), served.targets(), handlesReplies)));
     }
 
-    /** Warns if clients can bypass the listeners, some clients cannot be served, or a failover ends connections. */
+    /** Warns if clients can reach targets directly, some clients cannot be served, or failover breaks connections. */
     private List<Finding> risks() {
         List<Finding> exposed = settings.guards().protectTargets()
                 ? List.of()

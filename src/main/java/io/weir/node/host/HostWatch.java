@@ -27,8 +27,8 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to poll for new targets. Until the interface to a new target is known, the data path handles the
-     * target's replies at TC egress instead of ingress.
+     * How often to poll the engine for new targets. The data path can handle a target's replies at ingress only once it
+     * knows their interface. Until then, it handles them at TC egress.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -56,7 +56,7 @@ public final class HostWatch implements AutoCloseable {
         this.reported = reported;
     }
 
-    /** Starts watching. Looks up the routes to the initial targets at once, so that their first replies are handled. */
+    /** Starts watching. First reports the routes to these targets, so that the engine knows where replies arrive. */
     public HostWatch start(Set<Endpoint> targets) {
         initialTargets = targets;
         try {

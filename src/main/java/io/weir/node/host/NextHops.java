@@ -76,7 +76,7 @@ final class NextHops {
         }
     }
 
-    /** Returns the better route. Merges equal routes, because IPv6 reports each multipath hop as its own route. */
+    /** Returns the better route. Equally good routes are merged: IPv6 lists a multipath route as one route per hop. */
     private static Best better(Best best, Route route) {
         if (best.isAsGoodAs(route)) {
             List<Hop> all = new ArrayList<>(best.hops());

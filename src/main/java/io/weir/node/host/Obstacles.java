@@ -125,7 +125,7 @@ public final class Obstacles {
                         Optional.of(target.orPort(listen.port()).port())));
     }
 
-    /** Describes a target's replies. conntrack never sees the requests, so it classifies TCP replies as invalid. */
+    /** Describes a target's replies. Requests bypass conntrack, so conntrack classifies TCP replies as invalid. */
     private static RequiredTraffic fromRemoteTarget(String via, Listen listen, String to, Endpoint target) {
         return new RequiredTraffic(
                 "the replies of the target " + target + ", which the data path does not handle on " + via,
@@ -141,7 +141,7 @@ public final class Obstacles {
                         protocol.equals("tcp") ? "invalid" : "new"));
     }
 
-    /** Returns the target's ports in nft's syntax, for the suggested rule. The sample packet tests only the first. */
+    /** Returns the target's ports in nft syntax for the suggested rule. Only the first port is actually tested. */
     private static String ports(Listen listen, Endpoint target) {
         String ports = target.hasPort() ? target.portText() : listen.portsText();
         return ports.contains(",") ? "{ " + ports + " }" : ports;

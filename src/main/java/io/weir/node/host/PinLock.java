@@ -58,7 +58,10 @@ public final class PinLock implements AutoCloseable {
         }
     }
 
-    /** Checks the pin path's owner before symlinks are followed. Any user can create symlinks in a BPF file system. */
+    /**
+     * Rejects a pin path that an untrusted user owns. Any user can plant a symlink in a BPF file system, so this check
+     * must run before the path is resolved.
+     */
     private static void requireOwn(Path pinPath) {
         try {
             OwnFiles.close(pinPath);

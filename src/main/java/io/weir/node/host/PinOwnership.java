@@ -19,7 +19,7 @@ public final class PinOwnership {
         this.isNew = isEmpty(path);
     }
 
-    /** Whether nothing is pinned under the path. An empty directory may exist if root created it for the service. */
+    /** Whether nothing is pinned under the path. An empty directory counts: root may create it for the service. */
     public static boolean isEmpty(Path path) {
         if (!Files.isDirectory(path)) {
             return !Files.exists(path);

@@ -12,13 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file that states whether this host may have the VIPs: {@code ready}, or {@code not-ready} and the reason. The VRRP
- * daemon reads the file every second with the script {@code weir-ready}, which starts no JVM. The file stays when the
- * node stops or crashes, because the data path keeps forwarding.
+ * A file that states whether this host is ready to hold the VIPs. It contains {@code ready}, or {@code not-ready} and
+ * the reason. The VRRP daemon reads it every second with the script {@code weir-ready}, which starts no JVM. The file
+ * stays when the Java process stops or crashes, because the BPF data path keeps forwarding.
  *
- * <p>A node is ready if the data path is attached to the interfaces of all listeners, and has received the peers'
- * connections at least once since it was loaded. A restart of the process therefore keeps the node ready. A node is not
- * ready in standby, or while its host can serve no client.
+ * <p>To be ready, the data path must be attached to the interfaces of all listeners. It must also have received the
+ * peers' connections once since it was loaded; a process restart does not require a new sync. A node is not ready in
+ * standby, or while it can serve no client, for example because IP forwarding is off.
  */
 public final class ReadyFile implements AutoCloseable {
 
@@ -26,8 +26,8 @@ public final class ReadyFile implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     /**
-     * The poll interval during the first sync with the peers. No event signals the end of the sync. The interval is
-     * short because the host cannot take a VIP until a poll has noticed that the sync has ended.
+     * How often to check whether the first sync with the peers has ended; no event signals that. The interval is short
+     * because the host cannot take a VIP until the end is noticed.
      */
     private static final Duration SYNC_POLL_INTERVAL = Duration.ofMillis(50);
 
@@ -62,15 +62,15 @@ public final class ReadyFile implements AutoCloseable {
         this.thread = Thread.ofVirtual().name("weir-ready").start(this::run);
     }
 
-    /** Whether the file contains "ready". If so, the data path has already received the peers' connections. */
+    /** Whether the ready file says "ready", which implies that the first sync with the peers has finished. */
     public static boolean isReady(Path pinPath) {
         return RuntimeFile.READY.of(pinPath).text().strip().equals(READY);
     }
 
     /**
-     * Removes the ready file if no data path is attached. A node without proxies is ready without a sync, and may have
-     * left the file behind; the package starts such a node. Call this before attaching the data path, because {@code
-     * weir-ready} reports readiness as soon as the BPF links and this file exist.
+     * Removes a stale ready file if no data path is attached. For example, the Debian package starts a node without
+     * proxies, which writes "ready" without syncing with any peer. Call this before attaching the data path. Otherwise
+     * {@code weir-ready} would see the new BPF links and the stale file, and report readiness too early.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {
@@ -102,7 +102,7 @@ public final class ReadyFile implements AutoCloseable {
         }
     }
 
-    /** Returns why this host may not have the VIPs, as of the last update; empty if the host is ready. */
+    /** Returns why this host is not ready to hold the VIPs, as of the last update. Empty if the host is ready. */
     public Optional<String> reason() {
         return reason;
     }

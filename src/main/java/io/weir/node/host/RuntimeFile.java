@@ -10,11 +10,11 @@ import java.util.stream.Stream;
 
 /**
  * The files that a node keeps in {@code /run/weir}. Released versions and shell scripts read them, so their names and
- * line formats are fixed. Each name identifies the pin path: {@code %1$} is its hash ({@link PinLock#position}), and
- * {@code %2$} is the path with each slash written as {@code %2f}, which a shell script can compute.
+ * line formats are fixed. Each name identifies the node's BPF pin path. {@code %1$} stands for its hash ({@link
+ * PinLock#position}). {@code %2$} stands for the path with {@code %2f} for each slash, which a script can compute.
  */
 public enum RuntimeFile {
-    /** Whether this host may have the VIPs. All users can read it, because keepalived's scripts may run as any user. */
+    /** Whether this host is ready to take the VIPs. World-readable, as keepalived's scripts may run as any user. */
     READY("ready/%2$s", OwnFiles.FOR_ALL, 1),
     /** The addresses that keepalived should move to the master. See {@link VipFile}. */
     VIPS("vips/%2$s", OwnFiles.FOR_ALL, 4),

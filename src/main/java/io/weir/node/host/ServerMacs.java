@@ -15,9 +15,9 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Finds the MAC addresses of remote servers for direct server return without a tunnel. They matter only if the VIP also
- * has a server on this host. A frame from one of these addresses has already been balanced, so the data path must not
- * balance it again. {@link NextHopWatch} keeps these neighbours resolved.
+ * Finds the MAC addresses of remote servers, for direct server return without a tunnel. If this host is also a server
+ * of the VIP, a balancer on a remote server may forward frames here. The data path recognizes these frames by their
+ * source MAC, and does not balance them again. {@link NextHopWatch} keeps the servers' neighbour entries resolved.
  */
 public final class ServerMacs {
 
@@ -25,7 +25,10 @@ public final class ServerMacs {
 
     private final Consumer<Map<IpAddress, List<byte[]>>> dataplane;
 
-    /** The last known MAC addresses. A failed server keeps its entry, as it may recover while Weir is stopped. */
+    /**
+     * The last known MAC of each server. A failed server keeps its entry, because the server may recover while the Weir
+     * process is stopped and cannot update the data path.
+     */
     private final Map<IpAddress, byte[]> known = new HashMap<>();
 
     public ServerMacs(Consumer<Map<IpAddress, List<byte[]>>> dataplane) {

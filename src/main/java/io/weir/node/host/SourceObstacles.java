@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Finds unusable source addresses of a proxy on this host, and proxies that need source addresses but have none.
+ * Finds problems with a proxy's source NAT or tunnel source addresses on this host: unusable or missing addresses.
  *
  * @param paths the interface that leads to each target
  */
@@ -29,7 +29,7 @@ record SourceObstacles(
         Map<Endpoint, String> paths,
         Function<Endpoint, Optional<RoutesToTargets.Route>> routes) {
 
-    /** If a listener uses more ports than this, too few ports remain to use its VIP as a NAT source address. */
+    /** A VIP that listens on more ports than this has too few free ports to also serve as a source NAT address. */
     private static final int MAX_PORTS = 32_768;
 
     /** Returns the problems that stop traffic. */
@@ -53,7 +53,7 @@ record SourceObstacles(
 
     /**
      * Reports a problem if this host uses the VIP as its source address to reach a target. In direct server return, the
-     * target also has the VIP. It therefore drops the packets as spoofed, and could not reply to them.
+     * target also has the VIP. The target sees its own address as the source, and drops the packets as spoofed.
      */
     private Stream<String> reachedFromVip(Proxy proxy, Set<Endpoint> targets) {
         return proxy.listen().address().stream()
@@ -78,8 +78,8 @@ record SourceObstacles(
     }
 
     /**
-     * Finds targets behind a router, which direct server return cannot reach by rewriting the MAC address. The router
-     * would send their packets back to the VIP.
+     * Finds targets that are behind a router, although direct server return is set to rewrite only the MAC address. The
+     * destination IP address stays the VIP, so the router would send the packets back to the load balancer.
      */
     private Stream<String> offLink(Proxy proxy, Set<Endpoint> targets) {
         return targets.stream()
@@ -112,7 +112,7 @@ record SourceObstacles(
             return Optional.of(proxy.name() + " listens on most ports of " + address
                     + ", and leaves few for source ports: write :source-addresses with another address");
         }
-        // Skip the check below on a VRRP backup, which has neither the VIP nor the source addresses.
+        // A VRRP backup has neither the VIP nor the source addresses, so only an active node reports them as missing.
         boolean isActive = settings.bgp().enabled()
                 || proxy.listen()
                         .address()
@@ -129,9 +129,9 @@ record SourceObstacles(
     }
 
     /**
-     * Returns problems that affect only some clients, or that appear only in a failover.
+     * Returns warnings about problems that affect only some clients, or that appear only in a failover.
      *
-     * @param moving supplies the addresses that keepalived moves, if its configuration is known
+     * @param moving supplies keepalived's virtual IP addresses; empty if keepalived's configuration is unknown
      */
     Stream<Finding> risks(Proxy proxy, Set<Endpoint> targets, Supplier<Optional<Set<IpAddress>>> moving) {
         boolean hasPeer = settings.control().cluster().enabled()

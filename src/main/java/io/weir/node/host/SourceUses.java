@@ -84,7 +84,7 @@ public final class SourceUses {
                 .findFirst();
         SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
-        // A listener without a VIP accepts connections on every address of this host, so either source is possible.
+        // Without a configured VIP, any local address acts as one. So the source may be a VIP or the host's address.
         return proxy.listen().address().isEmpty() && route.get().network().isPresent()
                 ? Stream.of(asVip, asHost)
                 : Stream.of(vip.isPresent() ? asVip : asHost);

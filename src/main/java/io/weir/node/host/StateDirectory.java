@@ -9,7 +9,10 @@ public final class StateDirectory {
 
     private StateDirectory() {}
 
-    /** Returns the path of a state file. A non-default pin path adds a suffix, so that nodes do not share files. */
+    /**
+     * Returns the path of a state file. Nodes on one host have different BPF pin paths. The file name gets a hash of a
+     * non-default pin path as a suffix, so that these nodes do not share files.
+     */
     public static Path file(String name, Path pinPath) {
         Path directory = Optional.ofNullable(System.getenv("STATE_DIRECTORY"))
                 .map(Path::of)

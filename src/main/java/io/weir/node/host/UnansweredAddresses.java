@@ -8,15 +8,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Uses ARP and neighbour discovery to find VIPs that no host has. This works without knowing the VRRP roles. */
+/** Finds VIPs that no host has, using ARP and neighbour discovery. It need not know which host is VRRP master. */
 public final class UnansweredAddresses {
 
     private UnansweredAddresses() {}
 
     /**
-     * Starts ARP or neighbour discovery for the on-link addresses that this host does not have. Does not block.
+     * Starts ARP or neighbour discovery for each on-link address that this host does not have. Does not block.
      *
-     * @return the addresses that are still unresolved since an earlier call
+     * @return the addresses that have not yet answered the requests of an earlier call
      */
     public static Set<IpAddress> ask(Set<IpAddress> addresses, HostAddresses host) {
         Map<IpAddress, Integer> links = new HashMap<>();

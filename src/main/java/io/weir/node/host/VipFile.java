@@ -52,7 +52,7 @@ public final class VipFile implements AutoCloseable {
         file.update(lines, "new VIPs do not reach keepalived");
     }
 
-    /** Ignores /32 and /128 subnets, because only the master has them and both nodes must build the same lines. */
+    /** Builds the lines, which must be equal on all nodes. Ignores /32 and /128 subnets: only the master has them. */
     private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
         host.networks()
                 .removeIf(network ->

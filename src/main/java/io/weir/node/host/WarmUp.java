@@ -19,7 +19,7 @@ public final class WarmUp {
         }
     }
 
-    /** Waits for the initialization. Call this before creating a logger, or SLF4J may return a substitute and warn. */
+    /** Waits for the initialization. Call this before creating a logger, or SLF4J may warn that it is not ready. */
     public void await() {
         try {
             thread.join();

@@ -19,14 +19,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Returns the unordered flow table in sorted pages. Scanning the table for every page would take quadratic time, so the
- * request for the second page creates a {@link Listing}. The listing scans once and sorts the keys (cursors) of the
- * remaining connections. Each page then looks up the current state of its connections. A cursor without a listing still
- * works, but costs a scan.
+ * Lists the unordered flow table in sorted pages. Scanning the table for every page would take quadratic time. So the
+ * request for the second page sorts the keys of the remaining connections and caches them as a {@link Listing}. Each
+ * page then looks up the current state of its keys. If the cached listing has expired, the table is scanned again.
  */
 final class ConnectionPages {
 
-    /** The number of connection keys that the first scan keeps (41 MB). Later scans keep four times as many. */
+    /** How many connection keys the first scan of the flow table keeps (41 MB). Later scans keep 4 times as many. */
     private static final int READ_AHEAD = 1 << 20;
 
     private static final int GROWTH_FACTOR = 4;
@@ -48,7 +47,7 @@ final class ConnectionPages {
         this(flows, names, READ_AHEAD, CompletableFuture.delayedExecutor(IDLE.toSeconds(), TimeUnit.SECONDS));
     }
 
-    /** @param whenIdle runs a task after a delay, which is the idle timeout of a cached listing */
+    /** @param whenIdle a delaying executor; it evicts a cached listing when the idle timeout has passed */
     ConnectionPages(TrackedFlows flows, IndexLookup names, int readAhead, Executor whenIdle) {
         this.flows = flows;
         this.names = names;
@@ -67,7 +66,7 @@ final class ConnectionPages {
                 keep(new CachedListing(filter, page.next().get(), listing));
                 kept = true;
             } else {
-                // Discard any listing cached for the next page: it predates this request, and may lack connections.
+                // An earlier query may have cached keys for the next page. They may be outdated, so discard them.
                 page.next().flatMap(next -> take(filter, next)).ifPresent(Listing::close);
             }
             return page;
@@ -129,7 +128,7 @@ final class ConnectionPages {
                 }
                 for (TrackedFlow tracked : flows.find(positions)) {
                     Optional<Entry> entry = visibleEntry(tracked);
-                    // Avoid a capturing lambda here, because creating one is slow without the C2 compiler.
+                    // Avoid a capturing lambda: creating one is slow when the JVM runs without its C2 JIT compiler.
                     if (entry.isPresent()) {
                         found.add(entry.get());
                         sources.add(tracked.source());
@@ -149,7 +148,7 @@ final class ConnectionPages {
                     ahead.filter(kept -> !kept.isEmpty() || kept.isComplete()).orElseGet(this::walk);
             while (positions.size() < wanted && !sorted.isEmpty()) {
                 Optional<Cursor> position = Optional.of(sorted.take());
-                // A scan may return a flow twice. Use compareTo, because a record's equals is slow without C2.
+                // Skip a flow that the scan returned twice. Without the C2 JIT, compareTo is faster than equals.
                 if (reached.isEmpty() || position.get().compareTo(reached.get()) != 0) {
                     positions.add(position.get());
                 }

@@ -42,7 +42,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
         return ended.minimalCompletionStage();
     }
 
-    /** Rounds up to 1 ms, because 0 is reserved for the internal drain that occurs when a backup target takes over. */
+    /** Rounds a timeout up to 1 ms. A timeout of 0 is reserved: it marks a target that a backup has replaced. */
     private static Duration aboveZero(Duration timeout) {
         return timeout.toMillis() < 1 ? Duration.ofMillis(1) : timeout;
     }

@@ -100,7 +100,7 @@ public class EngineOperations implements Operations {
     /**
      * Executes a change of proxies, routes or rate limits.
      *
-     * @param names the resolved host names of the command, which the caller has already sent to the engine
+     * @param names the addresses of the command's host names. The caller has already sent them to the engine
      */
     protected void submit(Event.NamesResolved names, Event.Command command) {
         commands.execute(command);
@@ -295,7 +295,7 @@ public class EngineOperations implements Operations {
 
     @Override
     public void rebalance() {
-        // There is nothing to rebalance: the data path uses the current connection counts for every new connection.
+        // Nothing to do: least-connections balancing already uses the current counts for every new connection.
     }
 
     @Override

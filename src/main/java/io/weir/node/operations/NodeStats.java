@@ -63,7 +63,7 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
     public static Map<ProxyTarget, Traffic> trafficByProxy(Supplier<Snapshot> snapshots, DataPathCounts counts) {
         Snapshot snapshot = snapshots.get();
         Map<Place, Traffic> counted = counts.trafficByProxy(snapshot.targets().keySet());
-        // Read the targets again, to skip any index that was reused while the counters were read.
+        // An index may have passed to another target while the counters were read. Reread the targets to detect that.
         Map<Integer, Endpoint> after = snapshots.get().targets();
         Map<ProxyTarget, Traffic> named = new HashMap<>();
         counted.forEach((place, traffic) -> {

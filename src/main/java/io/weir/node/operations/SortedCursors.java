@@ -13,13 +13,12 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * An off-heap merge sort of connection keys (cursors). Short runs are sorted on the heap, and then stored outside it.
- * Add all cursors before taking any. When the capacity is exceeded, the half of the cursors that sort last is dropped.
- * Not thread-safe.
+ * An off-heap merge sort of connection keys, called cursors. Small batches are sorted on the heap and then moved off
+ * it. Add all cursors before taking any. At full capacity, only the first half in sort order is kept. Not thread-safe.
  */
 final class SortedCursors implements AutoCloseable {
 
-    /** The number of cursors in a sorted run, chosen so that they fit in a CPU core's cache. */
+    /** The number of connection keys that are sorted in one batch (a run). A batch fits in a CPU core's cache. */
     private static final int RUN = 2048;
 
     /** The size of an encoded connection key: the client and the VIP (family, address, port), and the protocol. */

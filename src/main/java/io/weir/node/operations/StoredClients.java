@@ -15,9 +15,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
-import java.util.logging.Filter;
 
-/** Lists and clears the session persistence table. Entries that belong to no current proxy are left to expire. */
+/** Lists and clears the session persistence table. Entries of removed proxies are skipped, and expire later. */
 public record StoredClients(PersistenceTable table, Supplier<Snapshot> snapshot) implements Persistence {
     @Override
     public List<Entry> list(Filter filter) {

@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * The connections in the flow table. A flow that is not open and has been idle beyond its timeout is neither listed nor
- * counted, but {@link #end} ends it too.
+ * The connections in the flow table. Lists and totals omit stale flows, which have exceeded their idle timeout and no
+ * longer count as open. {@link #end} ends stale flows too.
  */
 public final class TrackedConnections implements Connections {
 

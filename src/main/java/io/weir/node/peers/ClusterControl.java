@@ -108,7 +108,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Reads the sync state before the list of live peers, so that a peer that dies in between is left out. */
+    /** Reports which peers are in sync. Reads the live peers last, to omit any peer that dies during this call. */
     private SyncResult syncResult(Set<NodeId> asked) {
         Set<NodeId> unsynchronized = service.facts().unsynchronizedPeers();
         ReplicationStatus flows = service.replication();

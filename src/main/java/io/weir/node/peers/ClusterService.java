@@ -121,7 +121,7 @@ public final class ClusterService implements AutoCloseable {
      * replicate.
      *
      * @param parts collects the resources that must be closed later
-     * @param proxyNames the proxy names by number; returns a new map after each change
+     * @param proxyNames supplies the proxy names by proxy ID; must return a new map instance whenever they change
      */
     public void replicate(KernelDataplane dataplane, Supplier<Map<Integer, String>> proxyNames, OpenResources parts) {
         if (settings.sharesFlows()) {
@@ -143,10 +143,7 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
-    /**
-     * Passes this host's addresses to flow replication. When the host gains a VIP, replication takes over the idle
-     * connections to that VIP.
-     */
+    /** Passes this host's addresses to flow replication, which takes over the idle connections to any new VIP. */
     public synchronized void networkChanged() {
         flows.ifPresent(thread -> thread.addresses(HostAddresses.read().ethernet().keySet().stream()
                 .filter(address -> !address.isLinkLocal())
@@ -194,7 +191,7 @@ public final class ClusterService implements AutoCloseable {
                 membership, settings.bindAddress(), new LinkSecurity(keys, settings.requireForwardSecrecy()));
     }
 
-    /** @param out returns whether this node is currently unable to take a VIP; must not block */
+    /** Sets the check that tells the peers whether this node is unable to take a VIP. The check must not block. */
     public void reportOutWhen(BooleanSupplier out) {
         isOut = out;
         membership.reportStanding(() -> new Standing(
@@ -231,7 +228,7 @@ public final class ClusterService implements AutoCloseable {
                         + " of this node: upgrade it, or give full NAT :source-addresses");
     }
 
-    /** @param unfetched supplies a message while a starting node lacks configuration revisions that its peers have */
+    /** Adds a step to the initial sync. The supplier returns a message while configuration revisions are missing. */
     void awaitRevisions(Supplier<Optional<String>> unfetched) {
         revisions = unfetched;
     }
@@ -244,8 +241,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Waits for a configuration change. If the targets or proxies have changed, asks the peers again for the flows that
-     * referred to an unknown target or proxy.
+     * Waits for a configuration change. A peer's flow cannot be stored while its target or proxy is unknown here. So if
+     * the targets or proxies have changed, this method asks the peers to resend those flows.
      */
     private void awaitConfiguration(Engine engine, ReplicationThread replication) throws InterruptedException {
         Snapshot before = seen;
@@ -255,12 +252,12 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
-    /** Describes what this node has yet to receive from its peers; empty once the first sync has ended or stalled. */
+    /** Describes what the initial sync must still receive from the peers; empty once it has finished or stalled. */
     public Optional<String> behind() {
         return initialSync.behind();
     }
 
-    /** Returns why this node may not join the cluster, which happens if an older node has the same name. */
+    /** Returns an error message if this node may not join the cluster because an older node has the same name. */
     Optional<String> exclusion() {
         return membership
                 .olderNamesake()
@@ -299,8 +296,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Rereads the keyring, and prepares applying it together with the new seeds and sync settings. The result lists the
-     * key names if the keys or their order have changed.
+     * Rereads the keyring, and returns an action that applies the new keys, seed nodes and sync settings. If the keys
+     * or their order have changed, the result also lists the old and new key names.
      *
      * @throws IllegalStateException if the keyring cannot be used; nothing is changed in that case
      */

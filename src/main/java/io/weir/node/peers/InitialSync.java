@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks whether a starting node has received the state of its peers. The node waits as long as connections keep
- * arriving. It stops waiting for a stalled peer, because otherwise the node could never take a VIP. Once complete, the
- * sync stays complete, even when more peers join. A starting node is not ready while it is excluded from the cluster.
+ * Tracks whether a starting node has received its peers' state. The node waits as long as replicated connections keep
+ * arriving. It gives up on a stalled peer, which would otherwise keep it from ever taking a VIP. A node that is
+ * excluded from the cluster keeps waiting. Once complete, the sync stays complete, even when more peers join.
  */
 public final class InitialSync {
 
@@ -28,7 +28,7 @@ public final class InitialSync {
     private boolean done;
 
     /**
-     * @param resumed whether this process took over a synchronised data path, which already has the peers' connections
+     * @param resumed whether the BPF maps already hold the peers' connections, from an earlier Weir process
      * @param nanos a monotonic clock
      * @param exclusion why the node is excluded from the cluster; empty if it is not
      * @param missing describes the peer state that is missing; empty if nothing is missing

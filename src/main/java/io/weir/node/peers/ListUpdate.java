@@ -20,16 +20,16 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The allow and deny lists whose files on this node differ from the active lists. Only the node on which the operator
- * edits a list needs the list's file, so other nodes ignore their stale copies. A missing file never stops a reload,
- * because a replaced or restored host has the list only in its stored configuration revisions.
+ * The allow and deny lists whose files on this node differ from the active lists. Configuration revisions store a copy
+ * of each list, so only the node where the operator edits a list needs the file. Other nodes ignore their outdated
+ * files. A missing file never stops a reload, because a replaced or restored host has only the stored copy.
  *
  * @param changed the new content, by file
  * @param ignored a warning for each changed file that is ignored, and for each loaded file that has disappeared
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /** An update that changes no list. It creates a revision only if the running one lacks a copy of an active list. */
+    /** An update that changes no list. Applying it stores any active list that the running revision lacks. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**

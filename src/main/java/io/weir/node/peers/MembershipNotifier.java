@@ -28,9 +28,9 @@ public final class MembershipNotifier {
     }
 
     /**
-     * Gives each node its own share of the source ports, in the order of the node IDs. Without shares, a node could
-     * reuse a port after a failover, if the failed peer had not yet replicated the connection on that port. The shares
-     * do not change when a node leaves, because the targets still have connections from that node's ports.
+     * Gives each node its own range of source NAT ports, in node id order. Otherwise, after a failover, a node could
+     * pick a port that its dead peer used for a connection that was not yet replicated. The ranges stay the same when a
+     * node leaves, because the targets still have connections from that node's ports.
      */
     private static void divideSourcePorts(Membership membership, NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.present());

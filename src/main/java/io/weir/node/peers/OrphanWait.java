@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Makes a starting node wait until it has received all orphans. An orphan is a connection whose owner node is absent,
- * and of which a peer holds a replica. The peers are polled in the background. Not thread-safe.
+ * Makes a starting node wait until it has received all orphans. An orphan is a connection of an absent node that
+ * survives as a replica on a peer. The peers are polled in the background. Not thread-safe.
  */
 final class OrphanWait {
 
@@ -25,7 +25,7 @@ final class OrphanWait {
         this.ask = ask;
     }
 
-    /** Returns the reason to keep waiting, without blocking. After the first empty result, all results are empty. */
+    /** Returns why the node must keep waiting, or empty once the wait has ended for good. Does not block. */
     Optional<String> obstacle() {
         if (pendingQuery.isDone() && pendingQuery.join().isPresent()) {
             lastResult = pendingQuery.join();

@@ -45,8 +45,8 @@ record PeerReadiness(Map<NodeId, Standing> standings) {
     }
 
     /**
-     * Finds a peer with replicated connections that this node lacks and whose owner is dead or restarting. This node
-     * receives those connections only when their owner returns, or when the other nodes have taken them over.
+     * Finds a peer that holds replicas of connections that this node lacks, because the node that owns them is dead or
+     * restarting. This node receives them only after the owner returns, or after other nodes take them over.
      */
     Optional<NodeId> holderOfOrphans(NodeId self, ReplicationStatus flows) {
         Set<Integer> known = new HashSet<>(Set.of(Standing.mark(self)));

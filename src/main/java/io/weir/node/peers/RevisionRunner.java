@@ -46,7 +46,7 @@ final class RevisionRunner implements Runner {
     private final RevisionFiles files;
     private Optional<Revision> running;
 
-    /** The host names that a rollback restored. They may stay unresolved, so that DNS cannot block a rollback. */
+    /** Host names that need not resolve. A rollback's host names are optional, so that it works while DNS is down. */
     private Set<String> optionalHosts;
 
     private Optional<Checked> checked = Optional.empty();
@@ -69,8 +69,8 @@ final class RevisionRunner implements Runner {
     }
 
     /**
-     * Saves the revision and its unresolved host names for the next start. Also saves each allow or deny list that the
-     * revision does not contain.
+     * Saves the running revision and its unresolved host names to disk, for the node's next start. Allow and deny lists
+     * that are in use but not embedded in the revision's text are saved separately.
      */
     private void record(Revision revision, Desired desired) {
         Map<Path, Prefixes> unstored = StoredList.usedBy(desired);

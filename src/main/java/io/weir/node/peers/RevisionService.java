@@ -138,7 +138,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                                 + ": see 'weir history', and make the change again; 'weir apply --restore' replaces the later changes");
             }
             if (draft.confirmSeconds() > 0) {
-                // A change with --confirm may be rolled back, so fail now if the current revision cannot be read.
+                // An unconfirmed change is rolled back to the current revision, so check now that it is readable.
                 read(Optional.of(history.head()
                         .orElseThrow(
                                 () -> refused("the first revision has no predecessor to roll back to: omit --confirm"))
@@ -174,8 +174,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
     }
 
     /**
-     * Returns the default revision to roll back to. Throws if the last change was an automatic rollback, because
-     * undoing that rollback would restore the bad change.
+     * Returns the revision that a rollback restores by default. Throws if the last change was an automatic rollback,
+     * because the previous revision is then the one that was just rejected.
      */
     private Header previous() {
         List<Header> chain = view.history().chain();
@@ -243,7 +243,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private enum Purpose {
         CHANGE,
         ROLLBACK,
-        /** Ends a conflict after a network partition: the operator has reviewed the revisions that were overridden. */
+        /** A rollback to a revision that was overridden after a network partition. It resolves that conflict. */
         SETTLEMENT
     }
 
@@ -337,7 +337,10 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 true);
     }
 
-    /** Rolls all nodes back to the parent revision. An unconfirmed parent gets a new timer. Always throws. */
+    /**
+     * Rolls all nodes back to {@code parent}, and then always throws to report the failed change. If {@code parent} was
+     * applied with {@code --confirm}, its confirmation timer starts again.
+     */
     private void revert(Header failed, Header parent, String failures) {
         try {
             Author.as(AUTOMATIC, () -> rollback(Optional.of(parent.id()), false, parent.confirmSeconds()));
@@ -353,7 +356,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         return runner.readLists(self);
     }
 
-    /** Builds the full configuration from the node-specific settings, the running revision and the changed lists. */
+    /** Combines this node's own settings, the running revision and the changed allow and deny lists. */
     public synchronized Desired completed(Desired own, ListUpdate lists) {
         return lists.changed().isEmpty()
                 ? runner.completed(own)

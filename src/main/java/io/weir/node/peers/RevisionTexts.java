@@ -25,8 +25,8 @@ record RevisionTexts(RevisionRunner runner, String self) {
     record Built(String text, Desired desired) {}
 
     /**
-     * Adds the content of the allow and deny lists to a configuration that an operator wrote. A list's file is read
-     * only if neither that configuration nor the newest revision contains the list.
+     * Adds the content of the allow and deny lists to a configuration that an operator wrote. A list's content comes
+     * from {@code text}, or else from the newest revision ({@code head}), or else from the list's file.
      *
      * @throws ConfigException with all errors in the text
      */
@@ -41,8 +41,8 @@ record RevisionTexts(RevisionRunner runner, String self) {
     }
 
     /**
-     * Decodes a list to detect damage now. A node does not decode a list that has the same checksum as its active list,
-     * so the node would notice the damage only at its next start.
+     * Decodes an allow or deny list, so that corrupt content is refused now. A node skips decoding a list whose
+     * checksum equals that of its active list. It would therefore find the corruption only at its next start.
      */
     private static void requireIntact(StoredList list, String name) {
         try {

@@ -43,10 +43,10 @@ public final class SharedConfiguration implements AutoCloseable {
     private final Optional<RevisionService> revisions;
 
     /**
-     * Call this after the first configuration has been applied, and before the node joins its cluster.
+     * Create this object after the first configuration has been applied, and before the node joins its cluster.
      *
      * @param own the configuration in the node's file
-     * @param engine applies changes to this node only, without creating a revision
+     * @param engine applies changes to this node only, without replicating them to the cluster
      */
     public SharedConfiguration(
             Desired own,

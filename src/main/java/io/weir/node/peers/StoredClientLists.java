@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's saved copy of the active allow and deny lists, for the next start. It is needed if revisions are disabled,
- * or if the running revision comes from an earlier version, which did not store lists. The file has the format of
- * {@link StoredList}.
+ * A file with the node's active allow and deny lists, in the format of {@link StoredList}, for the next start. Normally
+ * the lists are stored in the configuration revision. This file is needed if revisions are disabled, or if the revision
+ * was written by an earlier Weir version, which did not store lists.
  */
 public record StoredClientLists(Path file) {
 

@@ -34,11 +34,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The revision and the configuration with which a node starts if {@code :revisions} is true.
+ * The configuration with which a node starts if {@code :revisions} is true. A revision is a stored version of it.
  *
  * @param lists the directory of the node's configuration file, from which allow and deny lists may be read
  * @param revision the initial revision; empty if none is stored and the file has no proxies
- * @param optionalHosts host names that may be unresolved at this start, because a rollback has restored them
+ * @param optionalHosts host names that need not resolve for the node to start, such as those restored by a rollback
  */
 public record StoredRevisions(
         RevisionFiles files,
@@ -70,7 +70,7 @@ public record StoredRevisions(
      * a revision, the proxies in its configuration file become the first revision.
      *
      * @throws ConfigException if the node cannot run the revision
-     * @throws IllegalStateException if the revision is lost or cannot be read
+     * @throws IllegalStateException if the revision that ran last is missing or cannot be read
      */
     public static StoredRevisions of(Desired own, Optional<Path> file) {
         Path pinPath = own.settings().pinPath();
@@ -103,7 +103,7 @@ public record StoredRevisions(
                     Optional.of(own).filter(_ -> !own.proxies().isEmpty()).map(_ -> first(own, file));
             Desired desired = first.map(revision -> read(revision, own.settings(), lists, Map.of()))
                     .orElse(own);
-            // Store the lists without a node name, so that nodes with equal files create identical first revisions.
+            // Omit the node name from allow and deny lists, so that equal files give equal revisions on all nodes.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();
@@ -120,9 +120,9 @@ public record StoredRevisions(
     }
 
     /**
-     * Refuses to start with an older revision than the one that ran last. The {@link RunRecord} names that revision. If
-     * the record is missing, any damaged revision file is assumed to be the one that ran last. A damaged record still
-     * proves that the node has had a revision.
+     * Refuses to start with an older configuration revision than the one that ran last, which the {@link RunRecord}
+     * names. If the record is missing, a damaged newer revision file is assumed to have run last. If the record is
+     * damaged, the node has had some revision, so it refuses to start without one.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);
@@ -187,7 +187,7 @@ public record StoredRevisions(
                 .runnable();
     }
 
-    /** Returns a warning for each list file that differs from the list stored in the revision. */
+    /** Returns a warning for each allow or deny list whose file differs from the copy stored in the revision. */
     public List<String> listWarnings() {
         List<String> warnings = new ArrayList<>();
         StoredList.usedBy(desired).forEach((file, stored) -> {
@@ -206,7 +206,7 @@ public record StoredRevisions(
         return warnings;
     }
 
-    /** Stores the first revision. Call this only after it has been applied, so that a faulty file is not stored. */
+    /** Stores the first configuration revision. Apply the revision first, so that a faulty one is never stored. */
     void storeFirst(Desired own) {
         try {
             if (revision.isPresent() && files.list().isEmpty()) {

@@ -27,7 +27,7 @@ public final class BackupTraffic {
     /** The grace period after a failover, for packets in flight and keepalived's gratuitous ARP. */
     private static final long SETTLING_MS = 3_000;
 
-    /** The problem is cleared after this long without traffic, so that short pauses do not clear it. */
+    /** The warning is cleared after this long without traffic, so that it does not flap during short pauses. */
     private static final long QUIET_MS = 10_000;
 
     private final DataPathCounts counts;
@@ -43,7 +43,7 @@ public final class BackupTraffic {
     }
 
     /**
-     * @param roles the roles by VRRP instance
+     * @param roles this node's VRRP role (such as master or backup), by the name of the VRRP instance
      * @param now the current time in milliseconds since 1970
      */
     public List<Outage> find(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host, long now) {
@@ -66,8 +66,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs that other nodes hold, by proxy number. Routers reach an off-link VIP through a VRRP address.
-     * Such a VIP therefore counts as local while this node is the master of any VRRP instance.
+     * Returns the VIPs that other nodes hold, by proxy number. A VIP outside the local subnets is routed via a VRRP
+     * address, which could be that of any instance. It counts as this node's VIP while any instance here is master.
      */
     private static Map<Integer, IpAddress> foreignVips(
             Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
@@ -89,8 +89,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs that had new connections or packets since the last poll. Packets are counted per target, so a
-     * target's packets are ignored if it also serves a VIP that this node holds.
+     * Returns the VIPs of other nodes that had traffic here since the last poll. Packets are counted per target, not
+     * per VIP. If a target also serves one of this node's VIPs, its packet count is ambiguous and is ignored.
      */
     private Set<IpAddress> busy(Map<Integer, IpAddress> foreign) {
         Map<Place, Connections> connections = counts.connections();

@@ -42,8 +42,8 @@ public final class ForwardingOff {
     }
 
     /**
-     * Returns a reason if the last poll found that this host can serve no client. The node gives up its VIPs only in
-     * that case, because forwarding may be disabled on the peer too, and partial service is better than none.
+     * Returns a reason if disabled forwarding stops all proxies. Only then does the node give up its VIPs. If some
+     * proxies still work, it keeps the VIPs, because forwarding may be disabled on the peer too.
      */
     public Optional<String> totalFailure() {
         return totalFailure;

@@ -24,14 +24,13 @@ import java.util.stream.Collectors;
 /**
  * Finds VIPs that should be assigned to this host but are not. The data path works without the address, but the kernel
  * must answer ARP for an on-link VIP. A routed VIP needs no address, and a VRRP backup should not have the VIPs.
- * The table shows how an absent VIP is classified:
- *
- * <pre>
- * the host            had the VIP in its present role   never had it; the VIP is on-link      otherwise
- * is alone or master  lost; not ready                   missing                               routed
- * knows no role       missing if no host answers for it missing if no host answers for it     routed
- * has another role    on another host                   on another host                       on another host
- * </pre>
+ * Whether an absent VIP is reported depends on the host's role:
+ * <ul>
+ * <li>VRRP master, or no failover peer: if the host had the VIP in this role, the VIP is lost and the node is not
+ *     ready. Otherwise the VIP is reported as missing if it is on-link.
+ * <li>Unknown role: an on-link VIP is reported as missing if no other host answers for it.
+ * <li>Any other role: nothing is reported, because the VIP belongs on another host.
+ * </ul>
  */
 public final class MissingVips {
 
@@ -40,7 +39,7 @@ public final class MissingVips {
     private final VipOwnerRecord stored;
     private final Map<IpAddress, Holding> held;
 
-    /** Whether a VRRP daemon was ever seen. This stays true if keepalived stops, as that explains missing VIPs. */
+    /** Whether a VRRP daemon was ever seen. It stays true, so that {@link #isAlone} is false after keepalived stops. */
     private boolean hasSeenVrrp;
 
     private boolean areRolesStale;
@@ -104,7 +103,7 @@ public final class MissingVips {
                             outages.add(new Outage(Kind.VIP_MISSING, vip.toString(), UnansweredAddresses.text(vip))));
         }
         Map<IpAddress, Holding> toStore = new TreeMap<>(held);
-        // Do not store off-link VIPs, because after a restart they may be routed to this host and need no address.
+        // Save only on-link VIPs. After a restart, an off-link VIP may be routed here, so its absence is no fault.
         toStore.keySet().removeIf(vip -> !host.isOnLink(vip));
         stored.write(toStore);
         return outages;

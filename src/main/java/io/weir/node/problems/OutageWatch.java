@@ -34,7 +34,7 @@ public final class OutageWatch implements AutoCloseable {
     private volatile List<Seen> ongoing = List.of();
     private Consumer<List<Outage>> listener = _ -> {};
 
-    /** A detector of one kind of problem, and the problems that it reported at the last poll, by subject. */
+    /** A problem detector and the results of its last poll. The key of {@code seen} is {@link Outage#subject}. */
     private record Source(Supplier<List<Outage>> outages, Map<String, Seen> seen) {}
 
     /** A reported problem. {@code first} is the time of its first report, in nanoseconds. */

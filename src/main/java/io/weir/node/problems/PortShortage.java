@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 /** Detects that new connections are refused for lack of source ports. Not thread-safe. */
 public final class PortShortage {
 
-    /** How long the problem is reported after a refused SYN. Refusals are sporadic, as clients retry after seconds. */
+    /** How long the problem stays reported after a refused SYN. It spans the pauses between a client's retries. */
     private static final long REPORT_FOR_MS = 30_000;
 
     private final DataPathCounts counts;

@@ -15,7 +15,7 @@ import java.util.function.UnaryOperator;
  * A node's configuration file, which is read again at each reload.
  *
  * @param statistics whether a command line flag enabled statistics, which overrides the file
- * @param completion adds the parts of the configuration that come from revisions
+ * @param completion adds the settings from the cluster's configuration revision to those from the file
  */
 public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> completion) {
 

@@ -26,8 +26,8 @@ import java.util.function.Function;
 public record NodeFile(ConfigFile content, List<String> listWarnings) {
 
     /**
-     * Reads the configuration file with its allow and deny lists. Errors in the lists are ignored if the node has a
-     * stored revision, because the file's proxies then have no effect.
+     * Reads the configuration file with its allow and deny lists. If the node has a stored configuration revision, it
+     * runs that revision's proxies instead of the file's. Errors in the file's lists are then ignored.
      *
      * @throws ConfigException with all errors in the file
      */

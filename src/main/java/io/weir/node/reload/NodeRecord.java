@@ -71,8 +71,8 @@ public final class NodeRecord {
     }
 
     /**
-     * Finds the running node that uses a configuration file. If none is found, takes the location from the valid parts
-     * of the file.
+     * Returns the pin path and admin API address of the running node that uses this configuration file. If no such node
+     * is found, reads both from the parts of the configuration file that are still valid.
      */
     public static Optional<NodeLocation> find(Path source) {
         Optional<NodeLocation> written = DamagedFile.location(source);

@@ -22,8 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Merges a node's configuration file with the current revision. If revisions are enabled, a reload takes only the
- * node-specific settings and the allow and deny lists from the file, and everything else from the revision.
+ * Merges a node's configuration file with the current revision (the cluster-wide configuration). If revisions are
+ * enabled, a reload takes only the node-specific settings and the allow and deny lists from the file. Everything else
+ * comes from the revision.
  */
 public final class OwnFile implements UnaryOperator<Wanted> {
 
@@ -31,7 +32,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** A change is retried only if it was refused within this time, which suggests a conflict with another node. */
+    /** A refusal within this time suggests a conflict with another node's change. Only such refusals are retried. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -50,7 +51,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     public Wanted apply(Wanted read) {
         Desired file = read.desired();
         if (!file.settings().revisions()) {
-            return read; // the caller refuses this file, because disabling revisions needs a restart
+            return read; // the file disables revisions, which needs a restart, so the caller will refuse it
         }
         ListUpdate lists = revisions.readLists();
         Desired whole = revisions.completed(file, lists);
@@ -77,21 +78,21 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     }
 
     /**
-     * Whether the file's proxies or cluster-wide settings were edited: they are present, and differ from both the
-     * previous file and the running revision.
+     * Whether the file's proxies or cluster-wide settings were edited. They count as unedited if the file omits them,
+     * or if they match the previous file ({@code known}) or the running revision ({@code served}).
      */
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))
                 .noneMatch(other -> SharedText.isSame(file, other));
     }
 
-    /** Stores changed lists in a revision. Retries after a random pause, because simultaneous reloads conflict. */
+    /** Stores changed allow and deny lists in a revision. Retries if simultaneous reloads conflict. */
     private void replaceLists(ListUpdate lists) {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long began = System.nanoTime();
             try {
-                // First store the current lists, so that a rollback can restore them. A revision from an earlier
-                // version of Weir does not contain them.
+                // First store the lists that are in use, so that a rollback can restore them. They are missing from the
+                // current revision if an earlier version of Weir wrote it.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

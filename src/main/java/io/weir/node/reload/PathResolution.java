@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 
 /**
- * The directory entries that the kernel reads to find a file (path_resolution(7)). The path can lead to another file
- * only after one of these entries has changed.
+ * The directory entries that the kernel reads to resolve a path (path_resolution(7)). As long as none of these entries
+ * changes, the path leads to the same file.
  *
  * @param entries the entries, each with the symlink-free path of its directory
  */

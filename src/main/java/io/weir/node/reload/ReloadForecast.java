@@ -24,7 +24,7 @@ public final class ReloadForecast {
 
     private ReloadForecast() {}
 
-    /** Lists the edits that a reload would refuse. Empty if no node uses the file, or its records are unreadable. */
+    /** Lists the edits that a reload would refuse. Empty if no node runs with this file, or if an error occurs. */
     public static List<String> refusals(Path file) {
         try {
             return Optional.of(file)
@@ -46,7 +46,7 @@ public final class ReloadForecast {
         }
     }
 
-    /** @param served supplies the configuration of the running revision */
+    /** @param served supplies the cluster-wide configuration (revision) that the node currently runs */
     static List<String> refusals(Path record, Desired edited, Supplier<Desired> served) {
         Desired running = ConfigFile.loadWritten(ReloadRecord.configuration(record));
         List<String> refusals = new ArrayList<>();

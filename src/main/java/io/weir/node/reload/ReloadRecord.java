@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A file with the result of the last reload, which {@code weir reload} reads after sending SIGHUP. The first line has
- * the reload's sequence number, and {@code running} or the result. The other lines list the changes or the errors.
+ * A file with the result of the last reload. {@code weir reload} sends SIGHUP and then reads this file. Line 1 has the
+ * reload's sequence number, followed by the result or by {@code running}. The other lines list the changes or errors.
  */
 public final class ReloadRecord {
 
@@ -60,7 +60,7 @@ public final class ReloadRecord {
         write(result.word(), reasons);
     }
 
-    /** Formats a change as tab-separated columns. An empty column means no value, as real values are never empty. */
+    /** Formats a change as tab-separated columns. A missing value is an empty column; real values are never empty. */
     private static String text(Change change) {
         return String.join(
                 "\t",
@@ -89,7 +89,10 @@ public final class ReloadRecord {
         return record.resolveSibling(record.getFileName() + ".edn");
     }
 
-    /** Saves the file's content if revisions are enabled, because the running configuration then differs from it. */
+    /**
+     * Saves a copy of the node's configuration file if {@code :revisions} is on. The node then runs the cluster's
+     * shared configuration instead, so the copy is needed to detect later edits of the file.
+     */
     public void recordOwnFile(Desired content) {
         if (content.settings().revisions()) {
             write(ownFile(file), List.of(ConfigText.compact(content)));

@@ -15,7 +15,7 @@ public final class ReloadSignal {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_MS = 10;
 
-    /** Matches if a process ignores SIGHUP (the lowest bit of SigIgn). A JVM started that way cannot handle SIGHUP. */
+    /** Matches if a process ignores SIGHUP (bit 0 of SigIgn). A JVM that inherits the bit cannot handle the signal. */
     private static final Pattern IGNORES_HANG_UP = Pattern.compile("SigIgn:.*[13579bdf]");
 
     private static final Pattern STOPPED = Pattern.compile("State:\\s+T .*");
@@ -37,7 +37,7 @@ public final class ReloadSignal {
                     + ") ignores SIGHUP, as under nohup: reload by POST /api/v1/reload, or start it with setsid");
         }
         Path file = ReloadRecord.of(pinPath);
-        // Read the number first. Any reload with a higher number starts later, so it sees the current file.
+        // Note the last reload's number before signalling. A reload with a higher number reads the current file.
         long before = ReloadRecord.lastNumber(file);
         Libc.hangUp(node.get().pid());
         long deadline = System.nanoTime() + TIMEOUT.toNanos();

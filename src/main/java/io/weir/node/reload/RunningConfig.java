@@ -16,7 +16,7 @@ import java.util.Optional;
 /** The configuration of a running node, as another process reads it. Secrets may be replaced by a placeholder. */
 public record RunningConfig(Desired desired, boolean showsSecrets) {
 
-    /** The placeholder for secrets that the admin API hides. The configuration cannot be parsed without a value. */
+    /** Replaces each secret that the admin API hides, because the parser requires some value there. */
     private static final String NOT_SHOWN = "not-shown-by-the-admin-api";
 
     public static RunningConfig fromAdminApi(Map<?, ?> tree) {

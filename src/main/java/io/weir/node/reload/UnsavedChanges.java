@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Tracks changes made through an API that are not in the configuration file, and that the next reload or restart would
- * undo. If revisions are enabled, there are no such changes, because every change is stored.
+ * Tracks API changes that are not in the configuration file. The next reload or restart would undo them. With revisions
+ * (a stored configuration history), every change is saved, so there is nothing to track.
  */
 public final class UnsavedChanges {
 

@@ -34,10 +34,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reconstructs the state of targets after an upgrade from a version that had no state files, using the pinned Maglev
- * tables. A target that has slots in a table was healthy. A target without slots is checked once. If the check fails,
- * the target was unhealthy; otherwise the operator had taken it out of service, and it stays drained. The tables cannot
- * distinguish a drain from forced health or an open circuit breaker.
+ * Reconstructs the state of targets from the pinned Maglev tables, after an upgrade from a version without state files.
+ * A target that has slots in a table was healthy. A target without slots gets one health check. If the check fails, the
+ * target was unhealthy. If it passes, the target is assumed to have been drained, and stays drained. This is a guess: a
+ * target also has no slots if it was forced to be unhealthy or its circuit breaker was open.
  */
 final class InheritedWeights {
 
@@ -46,7 +46,7 @@ final class InheritedWeights {
     private InheritedWeights() {}
 
     /**
-     * Adds health results and drains to the state, so that each target keeps its share of the pinned Maglev tables.
+     * Adds health results and drains to {@code state}, so that the targets keep their slots in the Maglev tables.
      *
      * @param checked the names of the proxies that have health checks
      */
@@ -94,15 +94,15 @@ final class InheritedWeights {
                                 target,
                                 target.endpoint());
                     }
-                    case CheckResult.NotMade _ -> {} // the target waits for its first result, like a new target
+                    case CheckResult.NotMade _ -> {} // no result; treat the target like a new, unchecked target
                 }
             });
         }
     }
 
     /**
-     * Marks each target that has Maglev slots as healthy. Returns the targets without slots, unless the stored state
-     * already explains why they have none.
+     * Marks each target that has Maglev slots as healthy, and returns the targets without slots. Omits a target if
+     * {@code state} already has a drain, forced health or circuit breaker state for it.
      */
     private static Map<ProxyTarget, Probe> targetsWithoutSlots(
             Image image, Desired desired, Function<String, List<IpAddress>> addresses, StoredState state, long now) {

@@ -28,11 +28,11 @@ final class StateFile {
     private static final int MAX_BYTES = 256 << 20;
 
     /**
-     * Identifies the load balancer that a process belongs to.
+     * Identifies a load balancer instance, so that a process does not restore the state of another instance.
      *
      * @param boot the kernel's boot id
      * @param configuration the path of the configuration file; empty if there is none
-     * @param isAdopted whether the process found a data path under its pin path
+     * @param isAdopted whether the process found an existing data path pinned in bpffs
      */
     record Origin(String boot, String configuration, boolean isAdopted) {
 
@@ -41,8 +41,8 @@ final class StateFile {
         }
 
         /**
-         * Whether a state file with this header belongs to the same load balancer. If the data path disappeared without
-         * a reboot, the operator detached it. The state then applies only if the configuration file has the same path.
+         * Whether to restore the state file with this header. True if the data path still exists or the host rebooted.
+         * Otherwise the operator detached the data path, so restore only if the configuration path is unchanged.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());

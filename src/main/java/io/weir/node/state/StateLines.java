@@ -23,8 +23,8 @@ import java.util.Set;
 import java.util.StringJoiner;
 
 /**
- * The lines of a state file. Words are separated by one blank. TARGET is a proxy's name and an endpoint, TIME is milliseconds since
- * 1970, and STAMP is a hybrid logical clock value: milliseconds, counter and node.
+ * Formats and parses the lines of a state file. One space separates words. TARGET is a proxy's name and an endpoint.
+ * TIME is milliseconds since 1970. STAMP is a hybrid logical clock value: milliseconds, counter and node.
  *
  * <pre>
  * drain TARGET TIME timeout initial left draining | completed TIME | timeout TIME
@@ -40,7 +40,7 @@ import java.util.StringJoiner;
  * recovery TARGET TIME
  * </pre>
  *
- * @param offset the wall clock minus the engine's clock. It is fixed, so that equal states give equal lines
+ * @param offset the wall clock minus the engine's clock. It is measured once, so a time is always written the same way
  * @param started the process's start time on the engine's clock. Times read from a file are capped at this value
  */
 record StateLines(long offset, long started) {
@@ -170,7 +170,7 @@ record StateLines(long offset, long started) {
         };
     }
 
-    /** Parses a circuit breaker. A half-open breaker restarts its trial, as the stopped process counted no results. */
+    /** Parses a circuit breaker. A half-open breaker restarts its trial period, because its results are not stored. */
     private Circuit circuit(Words words) {
         long since = time(words);
         long usual = words.number();

@@ -38,10 +38,10 @@ public final class StateStore implements AutoCloseable {
 
     private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
-    /** The longest time that a command waits for its state to be written. The command has already taken effect. */
+    /** How long an operator's command, which has already taken effect, waits for the state files to be written. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The pause after a write, as a multiple of its duration. This limits the cost with thousands of targets. */
+    /** After a write, pause this many times as long as it took. Writes are costly with thousands of targets. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;
@@ -55,8 +55,8 @@ public final class StateStore implements AutoCloseable {
     private volatile boolean isStarted;
 
     /**
-     * @param configuration the node's file, if it has one
-     * @param isAdopted whether a data path was pinned when this process started
+     * @param configuration the path of the node's configuration file, if there is one
+     * @param isAdopted whether this process took over BPF programs and maps that an earlier process had pinned
      */
     public StateStore(
             Path pinPath,
@@ -84,7 +84,7 @@ public final class StateStore implements AutoCloseable {
         this.hadHealthFile = this.observations.exists();
     }
 
-    /** Identifies this load balancer. If the boot id is unreadable, only the configuration file's path is compared. */
+    /** Identifies a state file's owner by boot id and configuration path. Without a boot id, only the path counts. */
     private static StateFile.Origin origin(Optional<Path> configuration, boolean isAdopted) {
         String boot = KernelFile.text("/proc/sys/kernel/random/boot_id");
         String file = configuration
@@ -93,7 +93,7 @@ public final class StateStore implements AutoCloseable {
         return new StateFile.Origin(boot.isEmpty() ? "unknown" : boot, file, isAdopted);
     }
 
-    /** Whether the pinned data path comes from a version without state files, so that only its maps show the state. */
+    /** Whether an old Weir version without state files pinned the BPF maps. The state must then come from the maps. */
     public boolean isInherited() {
         return isAdopted && !hadHealthFile;
     }
@@ -118,7 +118,7 @@ public final class StateStore implements AutoCloseable {
                 .collect(Collectors.toSet());
         inherited.ifPresent(image -> InheritedWeights.explain(image, desired, checked, addresses, state, engine.now()));
         state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
-        // If the data path is new, discard healthy results, so that no target gets traffic because of an old check.
+        // If no BPF programs were running, discard stored "healthy" results: an old check must not admit traffic.
         state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
         if (cluster.isEmpty()) {
             state.draining().clear();
@@ -127,8 +127,8 @@ public final class StateStore implements AutoCloseable {
         engine.tell(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
         if (!hadHealthFile) {
-            // Create the file now. If it were missing after a crash, the next process would conclude that the data path
-            // comes from a version without state files.
+            // Create the health file now. If it were missing after a crash, the next process would wrongly conclude
+            // that an old Weir version without state files had pinned the BPF maps.
             observations.write(state);
         }
     }
@@ -169,7 +169,8 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        // Write this file last, because it may hold the only copy of the drains that InheritedWeights guessed.
+        // Write the health file last. After an upgrade, it may hold the only copy of the drains that InheritedWeights
+        // inferred from the old maps, until the write above has stored them.
         observations.write(StoredState.observations(state));
     }
 

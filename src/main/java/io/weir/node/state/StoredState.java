@@ -19,14 +19,14 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The state that a node saves for its next process. Times are milliseconds of the engine's clock.
+ * The state that a node saves so that it survives a restart. Times are milliseconds of the engine's clock.
  *
  * @param health the results of this node's own checks
  * @param backSince when each target's recovery began
  * @param interfaces the interfaces that the operator has attached (true) or detached (false)
  * @param facts the target state that is shared with the cluster, with timestamps
- * @param draining the peers whose connections must end before the drains are complete
- * @param inherited the targets whose drains {@link InheritedWeights} has guessed; these drains are never sent to peers
+ * @param draining the peers that a drain waits for, until their connections to the drained target have ended
+ * @param inherited the targets that {@link InheritedWeights} presumed drained after an upgrade; peers are not told
  */
 record StoredState(
         Map<ProxyTarget, Drain> drains,
@@ -97,7 +97,7 @@ record StoredState(
         return drains.containsKey(target) || forced.containsKey(target) || circuits.containsKey(target);
     }
 
-    /** Returns the target state that may be sent to peers. Omits drains that {@link InheritedWeights} guessed. */
+    /** Returns the target state to send to peers. Omits the drains that were only presumed after an upgrade. */
     Conditions shareable() {
         Map<ProxyTarget, Drain> certain = new HashMap<>(drains);
         certain.keySet()

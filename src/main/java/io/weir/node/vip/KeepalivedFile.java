@@ -106,8 +106,8 @@ public final class KeepalivedFile {
     }
 
     /**
-     * Whether keepalived puts the address on the instance's macvlan. It does so with use_vmac, if the address has the
-     * instance's interface and the same family as the instance's first address.
+     * Whether keepalived puts the address on the VRRP instance's macvlan. The instance must have use_vmac. The address
+     * must be on the instance's interface, and of the same family as the instance's first address.
      */
     private boolean hasVirtualMac(IpAddress address, String instance) {
         boolean isOfItsFamily = instances.entrySet().stream()

@@ -22,10 +22,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads keepalived's notify FIFO. Weir or keepalived creates the FIFO, whichever starts first. keepalived removes a
- * FIFO of its own when it stops, and may create a new one later. So this class checks every second that the path still
- * has the inode of the open FIFO. The FIFO is opened for writing too, so that the reader gets no EOF while keepalived
- * is not running.
+ * Reads the FIFO in which keepalived reports VRRP state changes. Whichever program starts first creates the FIFO. If
+ * keepalived created it, keepalived deletes it on exit and may create a new one later. This class therefore checks
+ * every second that the path still refers to the open FIFO. It also opens the FIFO for writing, so that it reads no EOF
+ * while keepalived is not running.
  */
 final class NotifyFifo implements AutoCloseable {
 

@@ -13,8 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The role of each VRRP instance, as keepalived reports it in lines like {@code INSTANCE "clients" MASTER 100}. One
- * thread at a time passes the lines; any thread may read the roles.
+ * The role of each VRRP instance, as keepalived reports it in lines like {@code INSTANCE "clients" MASTER 100}. Only
+ * one thread at a time may call {@link #accept}. Any thread may read the roles.
  */
 final class VipRoles {
 
@@ -40,7 +40,7 @@ final class VipRoles {
         roles = Collections.unmodifiableSortedMap(new TreeMap<>(known));
     }
 
-    /** Returns the role change that a line reports. Sync group lines are ignored, as each instance has its own line. */
+    /** Returns the role change in a keepalived line. Ignores GROUP lines: each group member gets an INSTANCE line. */
     Optional<VipNotice> accept(String line, long now) {
         Matcher words = LINE.matcher(line);
         Optional<Told> reported = words.matches() ? Told.of(words.group(3)) : Optional.empty();
@@ -73,7 +73,7 @@ final class VipRoles {
         return new VipNotice(instance, role, why);
     }
 
-    @SuppressWarnings("NonAtomicVolatileUpdate") // only one thread passes lines at a time
+    @SuppressWarnings("NonAtomicVolatileUpdate") // only one thread at a time calls this method
     private void countRefused() {
         refused++;
     }

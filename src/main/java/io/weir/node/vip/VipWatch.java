@@ -13,12 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the VRRP roles that keepalived reports. keepalived reports each role only once, so the roles are also stored
- * for the next start of this node. Reports that arrive while no node runs stay queued in the FIFO.
+ * Tracks the VRRP roles (such as master or backup) that keepalived writes to its notify FIFO. keepalived reports each
+ * change only once, so the roles are saved for the next start. While Weir is stopped, reports queue up in the FIFO.
  *
- * <p>If keepalived starts first, it may create a FIFO that this user cannot read, or the FIFO's directory may not exist
- * yet. Until reports arrive, the roles are inferred. Inferred roles are not stored, because the next start would
- * mistake them for reports.
+ * <p>Reports may fail to arrive if keepalived starts first: it may create a FIFO that Weir cannot read, or the FIFO's
+ * directory may not exist yet. The roles are then inferred (see {@link Inference}). Inferred roles are not saved,
+ * because the next start would mistake them for reports.
  */
 public final class VipWatch implements AutoCloseable {
 

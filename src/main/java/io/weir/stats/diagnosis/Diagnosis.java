@@ -35,7 +35,7 @@ public record Diagnosis(
         return FailureCount.of(counts, snapshot.proxyNames(), snapshot.targets());
     }
 
-    /** Describes a failed connection, using the data path's drop reason if that is more specific than the failure. */
+    /** Describes a failed connection. For NO_TARGET, it uses the data path's drop reason if that says more. */
     public String meaning(FailedConnection failed) {
         return failed.reason()
                 .filter(_ -> failed.failure() == Failure.NO_TARGET)

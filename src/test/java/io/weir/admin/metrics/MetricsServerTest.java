@@ -105,7 +105,7 @@ class MetricsServerTest {
     }
 
     @Test
-    void other_methods_and_paths_are_refused() throws Exception {
+    void unsupported_http_methods_and_unknown_paths_are_refused() throws Exception {
         for (String method : List.of("POST", "PUT", "DELETE", "OPTIONS", "TRACE", "NONSENSE")) {
             HttpResponse<String> answer = ask(method, "/metrics");
             assertThat(answer.statusCode()).as(method).isEqualTo(405);
@@ -117,7 +117,7 @@ class MetricsServerTest {
     }
 
     @Test
-    void a_failed_read_returns_503_and_the_next_scrape_succeeds() throws Exception {
+    void a_failure_to_read_the_metrics_returns_503_and_the_next_scrape_succeeds() throws Exception {
         snapshots = () -> {
             throw new IllegalStateException("the maps are gone");
         };

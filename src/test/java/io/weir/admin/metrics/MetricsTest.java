@@ -433,14 +433,14 @@ class MetricsTest {
     }
 
     @Test
-    void promtool_accepts_the_page(@TempDir Path directory) throws IOException {
+    void promtool_accepts_the_metrics_page(@TempDir Path directory) throws IOException {
         cluster = CannedCluster.of(ClusterNode.State.ALIVE);
         Path file = Files.writeString(directory.resolve("metrics"), metrics.text(Format.PROMETHEUS));
         assertThat(Run.shell("promtool check metrics < " + file)).isEmpty();
     }
 
     @Test
-    void tls_hello_counters_do_not_decrease_when_their_proxy_is_renumbered() {
+    void tls_hello_counters_do_not_decrease_when_their_proxy_gets_a_new_id() {
         assertThat(metrics.text(Format.PROMETHEUS).lines())
                 .filteredOn(line -> line.startsWith("lb_tls_hellos_total"))
                 .hasSize(9)

@@ -43,7 +43,7 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void the_number_of_remembered_counts_for_removed_metrics_is_limited() {
+    void the_oldest_removed_metric_is_forgotten_once_too_many_metrics_were_removed() {
         settle(Map.of(1, row(5, 50)));
         for (int i = 0; i <= 16_384; i++) {
             counts.settle(Map.of("other " + i, Map.of(1, row(1, 1))));

@@ -116,7 +116,7 @@ class FuzzTest {
         Optional<String> body = random.nextInt(4) == 0 ? Optional.empty() : Optional.of(body(random));
         Optional<Route> route = table.find(method, path.replaceFirst("\\?.*", ""));
         if (route.filter(found -> found.response() instanceof Shape.Events).isPresent()) {
-            return; // this stream does not end
+            return; // skip event streams, because their responses never end
         }
         List<Object> before = state(rig);
         HttpResponse<String> response = rig.send(method, path, body, headers(random));

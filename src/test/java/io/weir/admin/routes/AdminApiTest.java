@@ -115,7 +115,7 @@ class AdminApiTest {
     }
 
     @Test
-    void statistics_are_switched_on() {
+    void statistics_can_be_enabled_through_the_api() {
         assertThat(rig.put("/api/v1/statistics", "{\"enabled\": true}").statusCode())
                 .isEqualTo(200);
         assertThat(Rig.json(rig.get("/api/v1/status")).path("stats-enabled").asBoolean())

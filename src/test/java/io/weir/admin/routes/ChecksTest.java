@@ -92,7 +92,7 @@ class ChecksTest {
                 "{\"target\": \"127.0.0.1:1\", \"host\": \"a b\"}            | host",
                 "{\"target\": \"127.0.0.1:1\", \"prot\": 80}                 | prot"
             })
-    void an_invalid_check_is_refused_with_the_path_of_the_error(String body, String path) {
+    void an_invalid_check_is_refused_with_the_json_path_of_the_bad_field(String body, String path) {
         var answer = rig.post("/api/v1/checks", body);
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(422);
         assertThat(Rig.json(answer).path("details").findValuesAsText("path")).contains(path);

@@ -117,7 +117,7 @@ class EventsTest {
     }
 
     @Test
-    void readers_are_disconnected_when_the_keys_change() throws IOException {
+    void event_stream_clients_are_disconnected_when_the_api_keys_change() throws IOException {
         try (Reader reader = new Reader("")) {
             rig.admin.prepare(Rig.OPEN).run();
             force(false);
@@ -133,7 +133,9 @@ class EventsTest {
         try (Reader reader = new Reader("?kinds=weights")) {
             force(false);
             force(true);
-            reader.event(); // a weight event follows its cause, so both health events have been stored
+            // Each weight event comes after the health event that caused it. So after two weight events, both health
+            // events have been stored.
+            reader.event();
             reader.event();
         }
         JsonNode recent = Rig.json(rig.get("/api/v1/events/recent"));

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class OutageApiTest {
 
     @Test
-    void an_outage_makes_the_node_unready_only_if_it_stops_traffic() {
+    void a_dead_peer_leaves_the_node_ready_but_disabled_ip_forwarding_does_not() {
         try (Rig rig = new Rig()) {
             rig.outages =
                     List.of(new Ongoing(new Outage(Kind.PEER_DEAD, "lb-2", "lb-2 is dead"), Duration.ofSeconds(4)));

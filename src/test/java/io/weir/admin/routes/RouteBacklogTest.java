@@ -35,7 +35,7 @@ class RouteBacklogTest {
     }
 
     @Test
-    void an_oversized_backlog_is_dropped_only_when_more_route_changes_arrive() {
+    void too_many_unread_route_changes_are_dropped_only_when_further_changes_arrive() {
         step(RouteBacklog.MAX_BEHIND + 1, "a");
         backlog.collect();
         assertThat(backlog.hasLost()).isFalse();

@@ -27,7 +27,7 @@ class SniRouteRoutesTest {
     }
 
     @Test
-    void a_route_is_added_changed_and_removed_by_any_spelling_of_its_name() {
+    void equivalent_spellings_of_a_host_name_refer_to_the_same_sni_route() {
         HttpResponse<String> added = rig.post(ROUTES, route("*.Bücher.example.", false));
         String location = added.headers().firstValue("Location").orElseThrow();
         assertThat(location).isEqualTo(ROUTES + "/*.xn--bcher-kva.example");

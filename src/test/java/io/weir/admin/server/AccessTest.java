@@ -47,7 +47,7 @@ class AccessTest {
     }
 
     @Test
-    void the_key_is_accepted_in_either_header() {
+    void the_key_is_accepted_in_the_x_api_key_header_or_as_a_bearer_token() {
         try (Rig rig = new Rig(Rig.settings(Optional.of(KEY)))) {
             assertThat(rig.get("/api/v1/status", "X-API-Key", KEY).statusCode()).isEqualTo(200);
             assertThat(rig.get("/api/v1/status", "Authorization", "Bearer " + KEY)
@@ -111,7 +111,7 @@ class AccessTest {
     }
 
     @Test
-    void key_files_are_reloaded_and_an_invalid_one_keeps_the_old_key() throws IOException {
+    void a_reload_applies_a_new_key_file_but_keeps_the_old_key_if_the_file_is_invalid() throws IOException {
         Path key = file("key", "the-first-key\n");
         AdminApi settings = settings(Optional.empty(), Optional.of(key), Optional.empty(), List.of());
         try (Rig rig = new Rig(settings)) {
@@ -193,7 +193,7 @@ class AccessTest {
         }
     }
 
-    /** The server checks the client's address, because binding to loopback does not reliably keep other hosts out. */
+    /** The server must check the client's address. With route_localnet set, other hosts can reach 127.0.0.1. */
     @Test
     void without_a_key_other_hosts_are_refused_on_every_path() {
         try (Rig rig = new Rig()) {

@@ -129,7 +129,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void too_many_wrong_keys_lock_out_only_that_address() {
+    void too_many_wrong_keys_lock_out_only_the_address_that_sent_them() {
         Authenticator callers = callers(Optional.of(KEY));
         for (int i = 0; i < KeyGuesses.BURST; i++) {
             assertThat(answer(callers, Access.READ, caller(NEIGHBOUR, "X-API-Key", "guess-" + i)))

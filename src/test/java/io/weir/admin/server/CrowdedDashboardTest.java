@@ -42,7 +42,7 @@ class CrowdedDashboardTest {
     }
 
     @Test
-    void a_thousand_targets_can_be_searched_and_paged_with_a_constant_number_of_elements() {
+    void a_thousand_targets_can_be_searched_and_paged_without_adding_dom_elements() {
         browser.look(1440, 900, false);
         openPage();
         assertThat(browser.text("#problems")).contains("40 targets of p2: unhealthy", "connection refused");

@@ -213,7 +213,7 @@ class DashboardTest {
     }
 
     @Test
-    void a_weight_change_keeps_what_another_operator_changed_while_the_dialog_was_open() {
+    void saving_a_weight_does_not_overwrite_a_concurrent_change_to_another_target() {
         openPage();
         openWeightDialog("10.0.0.2");
         rig.put("/api/v1/proxies/web/weights/10.0.0.1:8080?weight=9", "");
@@ -326,7 +326,7 @@ class DashboardTest {
     }
 
     @Test
-    void the_key_is_stored_only_in_the_tab_and_a_read_only_key_hides_the_buttons() throws Exception {
+    void the_api_key_stays_in_the_browser_tab_and_a_read_only_key_hides_the_buttons() throws Exception {
         restart(new Rig(withKeys()));
         browser.go(rig.admin.url() + "/");
         browser.await("it asks for a key", "document.querySelector('#sign-in').checkVisibility()");
@@ -387,7 +387,7 @@ class DashboardTest {
     }
 
     @Test
-    void every_tab_stop_has_a_visible_focus() {
+    void every_element_reached_with_the_tab_key_has_a_visible_focus_indicator() {
         openPage();
         List<String> stops = new ArrayList<>();
         for (int i = 0; i < 18; i++) {
@@ -489,7 +489,7 @@ class DashboardTest {
     }
 
     @Test
-    void route_events_do_not_evict_other_events() {
+    void many_route_events_do_not_push_other_events_out_of_the_event_list() {
         openPage();
         fails("10.0.0.1:8080", "connection refused");
         browser.await("the failure is listed", "document.querySelector('#event-list li')");

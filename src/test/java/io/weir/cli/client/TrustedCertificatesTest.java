@@ -100,7 +100,7 @@ class TrustedCertificatesTest {
     }
 
     @Test
-    void only_the_certificate_in_the_nodes_configuration_is_trusted() {
+    void the_cli_trusts_only_the_certificate_named_in_the_given_configuration_file() {
         issue("node", "DNS:elsewhere.example");
         issue("other", "IP:127.0.0.1");
         try (Rig node = serving("node");

@@ -127,7 +127,7 @@ class CliTest {
     }
 
     @Test
-    void a_file_can_have_the_name_of_a_command() {
+    void a_configuration_file_named_like_a_command_is_read_as_a_file() {
         assertThat(run("-c", "status", "check")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).startsWith("status is valid: ");
     }
@@ -168,7 +168,7 @@ class CliTest {
     }
 
     @Test
-    void the_check_command_warns_if_a_valid_file_could_not_be_run() {
+    void the_check_command_warns_if_the_run_command_would_refuse_a_valid_file() {
         assertThat(run("check", "-c", "refused.edn")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .startsWith("refused.edn is valid: ")
@@ -183,7 +183,7 @@ class CliTest {
     }
 
     @Test
-    void the_check_command_prints_one_error_if_the_service_could_not_start() {
+    void the_check_command_reports_a_startup_blocker_as_an_error_and_not_also_as_a_warning() {
         services.missing = List.of("no address", "no route");
         services.stoppers = List.of("no address");
         assertThat(run("check", "web.edn")).isEqualTo(ExitCode.USAGE);
@@ -244,7 +244,7 @@ class CliTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void help_is_wrapped_to_80_columns_without_short_lines(String command) {
+    void help_lines_fit_in_80_columns_and_are_not_wrapped_too_early(String command) {
         assertThat(run((command + " --help").strip().split(" "))).isEqualTo(ExitCode.DONE);
         List<String> lines = out.toString().lines().toList();
         assertThat(lines).isNotEmpty().allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(80));

@@ -73,7 +73,7 @@ class ClusterCommandTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @CsvSource({"DEAD, 1, ; dead: lb-2", "LEFT, 0, ''"})
-    void the_sync_command_without_live_peers_fails_only_if_a_peer_is_dead(
+    void the_sync_command_fails_if_the_only_peer_is_dead_and_succeeds_if_it_left_cleanly(
             ClusterNode.State state, int exitCode, String dead) {
         rig.cluster.become(CannedCluster.ofTwo(state));
         assertThat(run("cluster", "sync")).isEqualTo(exitCode);
@@ -83,7 +83,7 @@ class ClusterCommandTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_node_is_forgotten_by_its_name() {
+    void the_cluster_forget_command_removes_the_node_with_the_given_name() {
         rig.cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
 
         assertThat(run("cluster", "forget")).isEqualTo(ExitCode.USAGE);

@@ -81,7 +81,7 @@ class ConnectionPrinterTest {
     }
 
     @Test
-    void an_interrupted_list_is_reported_as_a_failure() throws IOException {
+    void a_connection_list_that_ends_before_its_last_page_is_reported_as_a_failure() throws IOException {
         // Use a server that serves only the first page. Stopping a real node once output appears would be too late,
         // because the second page is requested before the first is printed.
         HttpServer firstPageOnly = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);

@@ -135,7 +135,7 @@ class NodeCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_key_is_taken_from_the_option_the_environment_or_the_nodes_file() throws IOException {
+    void the_api_key_can_come_from_an_option_the_environment_or_the_configuration_file() throws IOException {
         Path file = directory.resolve("key");
         Files.writeString(file, KEY + "\n");
         try (Rig guarded = new Rig(Rig.settings(Optional.of(KEY)))) {

@@ -76,7 +76,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void restoring_a_backup_ignores_its_parent_revision() throws IOException {
+    void apply_with_restore_ignores_which_revision_the_backup_file_was_based_on() throws IOException {
         run("history", "current");
         String backup = Files.writeString(directory.resolve("backup.edn"), out.toString())
                 .toString();
@@ -156,7 +156,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.1", "10.0.0.1:any"})
-    void a_target_without_a_port_can_be_removed_whether_or_not_its_port_is_written_as_any(String target) {
+    void target_remove_treats_an_omitted_port_and_the_port_any_as_the_same_target(String target) {
         rig.operations.replace(ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :ports [80 81]} :default-target [\"10.0.0.1\" \"10.0.0.2\"]}]}",
                 ""));

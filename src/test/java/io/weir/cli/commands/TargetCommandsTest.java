@@ -142,7 +142,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void the_health_command_can_show_override_and_check_the_health_of_a_target() throws IOException {
+    void the_health_command_can_force_a_health_state_and_run_a_check_on_demand() throws IOException {
         assertThat(run("health", "web", FIRST.toString(), "--force", "unhealthy"))
                 .isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines())

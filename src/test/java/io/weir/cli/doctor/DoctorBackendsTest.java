@@ -100,7 +100,7 @@ class DoctorBackendsTest {
     }
 
     @Test
-    void a_backup_node_reports_backends_that_are_unreachable_or_use_it_as_gateway() throws Exception {
+    void a_vrrp_backup_reports_backends_that_are_unreachable_or_route_replies_through_the_backup() throws Exception {
         Vrrp backup = new Vrrp(true, Map.of("clients", new VipRole.Backup(0)));
         assertThat(examine("udp", backup, "10.0.0.1", "10.0.0.2", "10.0.0.9", "10.9.0.1"))
                 .containsExactly(

@@ -74,7 +74,7 @@ class ServiceChecksTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"weir.edn", "api-key", "keyring"})
-    void a_file_that_only_root_may_read_is_a_problem(String name) {
+    void a_file_that_the_service_user_cannot_read_is_reported_as_a_problem(String name) {
         withheld.add(directory.resolve(name).toString());
         assertThat(examine()).singleElement().satisfies(finding -> {
             assertThat(finding.level()).isEqualTo(Level.PROBLEM);
@@ -102,7 +102,7 @@ class ServiceChecksTest {
                 ":vrrp-notify-fifo \"/tmp/no-fifo\" | the service cannot write /tmp/no-fifo (PrivateTmp",
                 ":dns-cache-path \"/usr/weir/dns\" | the service's user weir may not write to /usr:"
             })
-    void paths_that_the_sandbox_forbids_are_reported(String settings, String beginning) {
+    void paths_that_the_systemd_service_cannot_access_are_reported(String settings, String beginning) {
         properties.put("ProtectHome weir.service", "yes");
         properties.put("PrivateTmp weir.service", "yes");
         properties.put("ReadWritePaths weir.service", "/sys/fs/bpf -/usr/weir");

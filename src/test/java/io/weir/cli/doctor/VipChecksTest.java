@@ -86,7 +86,7 @@ class VipChecksTest {
     }
 
     @Test
-    void the_example_files_set_garp_master_refresh() {
+    void the_example_keepalived_configurations_set_garp_master_refresh() {
         for (String host : List.of("lb-1", "lb-2")) {
             KeepalivedFile file = new KeepalivedFile(Path.of("cluster-config/keepalived-" + host + ".conf"));
             assertThat(file.devices()).hasSize(4).containsEntry(IpAddress.parse("2001:db8:1::fe"), "eth1");
@@ -101,7 +101,7 @@ class VipChecksTest {
     }
 
     @Test
-    void a_keepalived_configuration_left_over_from_haproxy_is_reported() throws IOException {
+    void missing_weir_settings_are_reported_in_a_keepalived_configuration_written_for_haproxy() throws IOException {
         String file = """
                 vrrp_script check { script "SCRIPT" }
                 vrrp_instance clients { virtual_ipaddress { ADDRESS } }

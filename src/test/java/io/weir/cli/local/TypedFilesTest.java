@@ -152,8 +152,8 @@ class TypedFilesTest {
     }
 
     /**
-     * Checks the files that a configuration names. The program also test-loads the BPF programs, once for each {@link
-     * Desired} object, so equal configurations share one object.
+     * Checks the files that a configuration names. As a side effect, the check test-loads the BPF programs once per
+     * {@link Desired} instance. Equal configurations are mapped to one instance here, to avoid repeating that load.
      */
     private static List<String> missingOnHost(Path config) {
         return PROGRAM.missingOnHost(

@@ -71,7 +71,7 @@ class TopFrameTest {
     }
 
     @Test
-    void json_has_the_released_field_names() throws IOException {
+    void json_output_keeps_the_field_names_of_released_versions() throws IOException {
         TopFrame frame = TopFrame.between(failing(10, 4, 1), failing(12, 18, 7));
         assertThat(CliJson.line(frame)).isEqualTo("""
                 {"targets":[{"proxy-name":"a","target-id":"t1","effective-weight":50,"reason":"as configured","active":1,\

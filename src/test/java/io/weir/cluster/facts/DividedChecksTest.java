@@ -105,7 +105,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_node_checks_all_targets_again_when_dividing_is_disabled() {
+    void a_node_checks_every_target_itself_once_nodes_stop_dividing_the_health_checks() {
         FactExchange exchange = exchange(SHARING);
         exchange.up(OTHER, at(0));
         exchange.checks(CHECKS, at(1));

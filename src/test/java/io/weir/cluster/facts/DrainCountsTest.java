@@ -79,7 +79,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_waits_longer_for_a_peer_that_left_cleanly() {
+    void a_drain_counts_the_connections_of_a_peer_for_40_seconds_after_its_clean_shutdown() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         counted(exchange, 3);
         exchange.left(PEER, at(1_000));
@@ -91,7 +91,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_waits_longer_for_a_dead_peer_if_connections_are_counted_less_often() {
+    void a_drain_waits_two_counting_intervals_for_a_dead_peer_if_the_interval_is_long() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.drains().drainCountInterval(Duration.ofSeconds(30));
         exchange.died(PEER, at(0));
@@ -125,7 +125,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void any_undrain_from_a_peer_ends_a_drain_that_was_restored_after_a_restart() {
+    void a_drain_restored_after_a_restart_is_ended_even_by_an_old_undrain_from_a_peer() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));

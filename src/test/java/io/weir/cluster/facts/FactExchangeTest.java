@@ -30,7 +30,7 @@ class FactExchangeTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_node_with_drain_sharing_disabled_only_relays_the_drains_of_peers() {
+    void a_node_with_drain_sharing_disabled_relays_drains_of_peers_without_applying_them() {
         FactExchange exchange = exchange(new Sync(true, true, false, true, OptionalInt.empty()));
         exchange.decided(List.of(new Decision.Drained(TARGET, TIMEOUT)), at(5));
         assertThat(gossiped).isEmpty();

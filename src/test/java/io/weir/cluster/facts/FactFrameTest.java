@@ -48,9 +48,9 @@ class FactFrameTest {
         });
     }
 
-    /** A damaged frame is either refused, or read and written back unchanged. No other exception is thrown. */
+    /** Reading a damaged frame may throw only MalformedException. If it succeeds, the result survives a round trip. */
     @Test
-    void a_randomly_damaged_frame_is_either_refused_or_parsed_consistently() {
+    void a_randomly_damaged_frame_is_either_refused_or_survives_a_round_trip() {
         Seed.times(20_000, random -> {
             byte[] bytes = written(frame(random)).getFirst();
             for (int i = random.nextInt(4); i >= 0; i--) {
@@ -66,7 +66,7 @@ class FactFrameTest {
     }
 
     @Test
-    void random_bytes_throw_only_the_malformed_frame_exception() {
+    void parsing_random_bytes_throws_only_the_malformed_frame_exception() {
         Seed.times(20_000, random -> {
             byte[] noise = new byte[random.nextInt(300)];
             random.nextBytes(noise);
@@ -83,7 +83,7 @@ class FactFrameTest {
     }
 
     @Test
-    void many_facts_are_split_into_frames_of_the_requested_size() {
+    void many_target_state_entries_are_split_into_frames_of_the_requested_size() {
         Random random = Seed.random(1);
         List<AgedFact> facts = new ArrayList<>();
         for (int i = 0; i < 2_000; i++) {

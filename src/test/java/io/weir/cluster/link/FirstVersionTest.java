@@ -188,7 +188,7 @@ class FirstVersionTest {
         HandshakeTest.refused(LinkRefusal.NO_FORWARD_SECRECY, () -> Pair.get(answering));
     }
 
-    /** A man in the middle changes the nonce, so that the caller looks like version 1. */
+    /** A caller announces its protocol version at the end of its nonce. The attacker corrupts those bytes. */
     @Test
     void a_man_in_the_middle_cannot_downgrade_two_nodes_to_version_1() {
         int lastOfNonce = 4 + 3 + 31;

@@ -95,14 +95,14 @@ class KeyExchangeTest {
     }
 
     @Test
-    void a_caller_that_knows_only_the_key_id_causes_no_public_key_operation() {
+    void a_handshake_with_the_right_key_id_but_a_wrong_key_causes_no_public_key_operation() {
         byte[] hello = Hello.of(LinkKind.CONTROL, Pair.ONE, random).bytes();
         byte[] key = HandshakeTest.join(EphemeralKey.generate(random).publicKey(), new byte[TAG_BYTES]);
         HandshakeTest.refused(LinkRefusal.WRONG_KEY, () -> answer(HandshakeTest.join(hello, key)));
         assertThat(publicKeyOperations).hasValue(0);
     }
 
-    /** The session is replayed to a restarted or different node, which does not remember the nonce. */
+    /** The nonce check cannot catch this replay, because it goes to a node that has never seen the nonce. */
     @Test
     void a_replayed_session_causes_no_public_key_operation() throws IOException {
         byte[] recorded = pair(new Pipe(), new Pipe()).toCalled.all();

@@ -200,7 +200,7 @@ class LinksTest {
     }
 
     @Test
-    void a_connection_does_not_count_as_refused_if_it_closes_before_the_node_starts() throws IOException {
+    void a_caller_that_hangs_up_before_the_node_starts_is_not_counted_as_refused() throws IOException {
         Identity self = Pair.identity("listener");
         Links to = new Links(
                 IpAddress.parse("127.0.0.1"),
@@ -235,7 +235,10 @@ class LinksTest {
         }
     }
 
-    /** Opens more idle connections than the handshake limit allows, from the same address as the real peer. */
+    /**
+     * Opens more idle connections than the limit on pending handshakes allows. They come from the same address as the
+     * real peer, which must still be able to connect.
+     */
     @Test
     void idle_connections_cannot_lock_out_a_peer() throws IOException {
         Links to = listener(Pair.ONE);

@@ -16,7 +16,7 @@ class PendingHandshakesTest {
     }
 
     @Test
-    void the_oldest_caller_is_evicted_when_the_limit_is_reached() {
+    void the_oldest_pending_handshake_is_evicted_when_the_limit_is_reached() {
         List<PendingHandshakes.Caller> callers = new ArrayList<>();
         for (int i = 0; i < PendingHandshakes.LIMIT; i++) {
             callers.add(pending.enter(address(i), () -> {}));
@@ -29,7 +29,7 @@ class PendingHandshakesTest {
     }
 
     @Test
-    void one_address_cannot_exceed_its_own_limit() {
+    void pending_handshakes_are_limited_per_source_address() {
         PendingHandshakes.Caller other = pending.enter(address(1), () -> {});
         List<PendingHandshakes.Caller> callers = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
@@ -51,7 +51,7 @@ class PendingHandshakesTest {
     }
 
     @Test
-    void an_authenticated_caller_is_never_evicted() {
+    void an_authenticated_connection_is_never_evicted() {
         PendingHandshakes.Caller peer = pending.enter(address(1), () -> {});
         pending.prove(peer);
         for (int i = 0; i < 100; i++) {

@@ -11,8 +11,9 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests which configuration revisions are reported as lost when the histories of two nodes have diverged. In the
- * winning history, revision N is always created at time N.
+ * Tests which configuration revisions are reported as lost when the histories of two nodes have diverged. One history
+ * wins, and the revisions that only the other one has are lost. In these tests, revision N of the winning history has
+ * the timestamp N.
  */
 class HistoryTest {
 
@@ -56,7 +57,7 @@ class HistoryTest {
     }
 
     @Test
-    void revisions_older_than_the_kept_history_do_not_count_as_lost() {
+    void revisions_older_than_the_retained_history_are_not_reported_as_lost_in_a_conflict() {
         List<Header> chain = chain(210);
         History kept = of(chain.subList(10, 210));
 
@@ -66,7 +67,7 @@ class HistoryTest {
     }
 
     @Test
-    void initial_revisions_with_different_access_lists_conflict_only_until_the_first_change() {
+    void initial_revisions_that_differ_in_access_lists_conflict_unless_one_has_a_successor() {
         Header plain = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
@@ -99,7 +100,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_revision_counts_as_lost_if_it_branches_from_a_pruned_revision() {
+    void a_revision_that_diverges_from_an_already_pruned_revision_is_reported_as_lost() {
         List<Header> chain = chain(210);
         Header other = revision(Optional.of(chain.getFirst()), 100, "other");
 

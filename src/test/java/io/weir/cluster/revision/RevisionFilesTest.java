@@ -71,7 +71,10 @@ class RevisionFilesTest {
         }
     }
 
-    /** The file "running" names the revision that last ran. This test writes it in format 1, without the padding. */
+    /**
+     * The file "running" names the revision that last ran. Weir pads this file, but must also read it without padding,
+     * as this test writes it.
+     */
     @Test
     void the_file_that_names_the_running_revision_can_be_read_in_format_1() throws IOException {
         Files.writeString(

@@ -36,8 +36,8 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
 
     private static Difference of(Effect effect, Directive about, Collection<Draft.Service> services) {
         Set<PortRange> ports = new HashSet<>();
-        // Take the ports from the original bind and listen lines first. A listener that the import skipped has no
-        // imported service to take them from.
+        // Prefer the ports in the "bind" and "listen" lines of the original file. The imported services are only a
+        // fallback, because the import may have skipped a listener.
         tree(about)
                 .filter(line -> List.of("bind", "listen").contains(line.keyword()))
                 .flatMap(line -> line.from(1).stream().limit(2))

@@ -198,7 +198,7 @@ class ImportTest {
     }
 
     @Test
-    void includes_are_read_in_order_and_remarks_name_their_files() throws Exception {
+    void included_files_are_read_in_order_and_import_warnings_name_the_included_file() throws Exception {
         Files.createDirectory(directory.resolve("parts"));
         Files.writeString(directory.resolve("parts/b.conf"), "deny all;\nlimit_conn z 1;");
         Files.writeString(directory.resolve("parts/a.conf"), "allow 10.0.0.0/8;");
@@ -228,7 +228,7 @@ class ImportTest {
         H tcp-request connection reject if { src -f bad }¶server c 2001:db8::3:81 => IPv6
         - defaults¶mode http¶stats enable¶frontend old¶bind :80¶redirect scheme https¶listen s¶bind :81¶server a 10.0.0.1 => does not read HTTP
         """)
-    void an_import_is_marked_as_breaking_if_it_admits_more_clients_or_loses_a_service(String input, String cause)
+    void the_import_warns_of_a_breaking_change_if_it_admits_more_clients_or_drops_a_service(String input, String cause)
             throws Exception {
         Files.createFile(directory.resolve("empty"));
         Files.writeString(directory.resolve("bad"), "10.0.0.0/8\n");
@@ -266,7 +266,7 @@ class ImportTest {
     }
 
     @Test
-    void the_ipv4_half_of_a_dual_stack_bind_is_kept() throws Exception {
+    void a_dual_stack_listener_with_only_ipv4_servers_is_imported_for_ipv4() throws Exception {
         Import imported = imported("- listen s¶bind :::80¶server a 10.0.0.1");
 
         assertThat(Imports.desired(imported).proxies()).hasSize(1);
@@ -308,7 +308,7 @@ class ImportTest {
     }
 
     @Test
-    void a_virtual_server_that_is_not_imported_stays_with_keepalived() throws Exception {
+    void a_virtual_server_that_cannot_be_imported_stays_in_the_keepalived_configuration() throws Exception {
         String text = imported("- vrrp_instance one {¶}¶virtual_server 192.0.2.80 80 {¶real_server 10.0.0.1 80¶}"
                         + "¶virtual_server 192.0.2.80 99 {¶protocol SCTP¶real_server 10.0.0.1 99¶}")
                 .keepalived()

@@ -113,7 +113,8 @@ class ImportedFilesTest {
     }
 
     /**
-     * The import must convert the rules, because HAProxy and nginx apply the first match and Weir the longest prefix.
+     * HAProxy and nginx apply the first access rule that matches, whereas Weir applies the rule with the longest
+     * prefix. So the import cannot simply copy the rules.
      */
     @Test
     void random_access_rules_admit_the_same_clients_after_import() {

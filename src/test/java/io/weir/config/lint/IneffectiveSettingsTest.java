@@ -52,7 +52,7 @@ final class IneffectiveSettingsTest {
 
     @ParameterizedTest
     @CsvSource({"50, 45, 1", "70, 30, 0", "2, 1, 0", "49, 49, 0"})
-    void weights_that_sum_to_nearly_100_get_a_note(int one, int other, int notes) {
+    void unequal_weights_that_sum_to_nearly_100_get_a_note_about_percentages(int one, int other, int notes) {
         String proxy =
                 "{:name \"p\" :listen {:port 80} :default-target [{:ip \"10.0.0.1\" :port 80 :weight %d} {:ip \"10.0.0.2\" :port 80 :weight %d}]}";
         assertThat(IneffectiveSettings.weightNotes(Edns.desired(proxy.formatted(one, other), "")))
@@ -128,7 +128,7 @@ final class IneffectiveSettingsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/metrics?a=b", "//metrics", "/a/../metrics", "/my%20metrics"})
-    void a_metrics_path_that_cannot_match_causes_a_warning(String path) {
+    void a_metrics_path_that_no_request_can_match_causes_a_warning(String path) {
         String settings = "{:metrics {:enabled true :path \"" + path + "\"}}";
         assertThat(ConfigFile.read("{:proxies [] :settings " + settings + "}", "web.edn")
                         .warnings())

@@ -307,7 +307,7 @@ class SetupTest {
     }
 
     @Test
-    void an_existing_address_is_managed_by_weir_only_if_an_earlier_setup_added_it() {
+    void the_service_adds_an_already_assigned_address_only_if_an_earlier_setup_added_it() {
         Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))

@@ -183,7 +183,10 @@ class AbiCheckTest {
                         "map more");
     }
 
-    /** The ABI hash does not cover these flags, so another version may read them from the same pinned maps. */
+    /**
+     * Versions with the same ABI hash share the pinned maps. The hash does not cover the service flags, so it would not
+     * reveal that a flag has moved to another bit.
+     */
     @Test
     void released_service_flags_keep_their_bits() {
         assertThat(Stream.of(ServiceOptions.Flag.values()).map(flag -> flag + "=" + flag.bit()))
@@ -209,9 +212,9 @@ class AbiCheckTest {
     }
 
     /**
-     * The ABI hash names the directory of the pinned maps. If the hash changes, an upgrade must copy the maps instead
-     * of reusing them. Change the hash only for a new struct layout or a new enum constant other than a
-     * service flag.
+     * The ABI hash is the name of the directory that holds the pinned maps. If the hash changes, an upgrade must copy
+     * the maps instead of reusing them. Update the expected hash only after changing a struct layout or adding an enum
+     * constant. New service flags do not affect the hash.
      */
     @Test
     void abi_hash_is_unchanged() {

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
  */
 class ReasonsTest {
 
-    /** Drop reasons that are only counted, and never passed to the BPF function {@code refuse()}. */
+    /**
+     * Drop reasons for which the BPF function {@code is_drop()} returns false. The data path counts these reasons
+     * directly, and never passes them to {@code refuse()}, its usual way to drop a packet.
+     */
     private static final Set<Reason> NEVER_REFUSED =
             Set.of(Reason.REDIRECT_LOST, Reason.REJECTED, Reason.HELLO_REJECTED);
 
@@ -37,13 +40,14 @@ class ReasonsTest {
     }
 
     @Test
-    void drops_that_are_only_counted_are_reported_as_dropped() {
+    void counter_only_drop_reasons_have_the_verdict_dropped() {
         assertThat(NEVER_REFUSED).extracting(Reason::verdict).containsOnly(Reason.Verdict.DROPPED);
     }
 
     /**
-     * This check runs at compile time. For each reason, the generated C code calls a function with the "error"
-     * attribute if {@code is_drop()} is wrong. Compilation fails unless the optimizer removes all those calls.
+     * Compiles generated C code that compares {@code is_drop()} with the expected result for each reason. A mismatch
+     * calls a function with the "error" attribute, which fails the compilation. If the results match, the optimizer
+     * removes the call.
      */
     @Test
     void data_path_drops_a_packet_only_if_its_reason_is_declared_as_a_drop() {

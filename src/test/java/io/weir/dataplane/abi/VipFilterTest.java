@@ -22,7 +22,7 @@ class VipFilterTest {
     }
 
     @Test
-    void wildcard_listener_empties_the_filter() {
+    void the_vip_filter_excludes_no_address_once_a_wildcard_listener_is_added() {
         VipFilter filter = VipFilter.of(List.of(Optional.of(V4)));
         assertThat(filter.isEmpty()).isFalse();
         filter.add(Optional.empty());

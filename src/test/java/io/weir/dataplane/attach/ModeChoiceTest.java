@@ -43,7 +43,9 @@ class ModeChoiceTest {
                 .satisfies(chosen -> assertThat(chosen.why()).contains("not a physical NIC: loopback"));
     }
 
-    /** An empty bond gets TC, because with XDP attached the kernel would refuse new members that lack XDP support. */
+    /**
+     * A bond without members gets TC. With XDP attached, the kernel would refuse to add members without XDP support.
+     */
     @Test
     void auto_mode_chooses_xdp_for_a_bond_only_if_it_has_members() {
         NetworkLink bond = link(NetworkInterfaces.ARPHRD_ETHER, "bond", "");

@@ -56,7 +56,7 @@ class HostRecordTest {
         "../kernel/core_pattern, 1, false",
         "/etc/passwd, 0, false"
     })
-    void only_valid_entries_for_sysctls_that_weir_changes_are_accepted(String setting, String value, boolean isTaken)
+    void a_sysctl_entry_needs_a_supported_name_and_a_valid_value(String setting, String value, boolean isTaken)
             throws IOException {
         assertThat(record("sysctl\t" + setting + "\t" + value).has(Sysctls.KIND, setting))
                 .isEqualTo(isTaken);
@@ -70,7 +70,7 @@ class HostRecordTest {
     }
 
     @Test
-    void foreign_or_malformed_interface_entries_are_ignored() throws IOException {
+    void interface_entries_with_an_invalid_name_or_value_are_ignored() throws IOException {
         HostRecord record =
                 record("waiting-line\teth0\t", "interface\teth0\tsecond", "clsact\ta/b\t", "interface\teth1\t7");
         assertThat(record.entries(DelayInterfaces.KIND)).isEmpty();

@@ -48,7 +48,7 @@ class KernelErrorsTest {
         Errno.EBUSY + ",false",
         Errno.EEXIST + ",false"
     })
-    void old_kernel_is_blamed_only_for_errors_that_an_upgrade_could_fix(int errno, boolean blamed) {
+    void an_error_mentions_the_old_kernel_only_if_a_kernel_upgrade_could_fix_it(int errno, boolean blamed) {
         KernelRequirements old = new KernelRequirements(KernelVersion.parse("5.14.0-503.el9.x86_64"), "amd64");
         DataplaneException failure =
                 KernelErrors.translate(old, new KernelException("attaching weir_xdp to eth0", errno));

@@ -36,7 +36,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void all_objects_load_and_share_their_maps() {
+    void all_bpf_programs_load_and_share_one_set_of_maps() {
         int settings = objects.map(MapShape.SETTINGS).info().id();
         for (String program : List.of(BpfObjects.XDP, BpfObjects.INGRESS, BpfObjects.EGRESS, BpfObjects.EXPIRE)) {
             assertThat(MapIds.usedBy(objects.program(program))).as(program).contains(settings);
@@ -58,7 +58,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void existing_maps_are_reused_and_expiry_starts() {
+    void a_second_load_reuses_only_the_maps_passed_to_it() {
         try (BpfMap flows = objects.map(MapShape.FLOWS).duplicate();
                 BpfObjects second = LoadedObjects.load(ObjectFiles.shipped(), SIZES, Map.of(MapShape.FLOWS, flows))) {
             objects.startExpiry();
@@ -71,7 +71,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void the_expiry_timer_can_be_restarted_by_another_program_while_it_runs() {
+    void two_loaded_programs_can_take_turns_restarting_the_running_expiry_timer() {
         try (BpfObjects second = LoadedObjects.load(ObjectFiles.shipped(), SIZES, objects.maps())) {
             for (int i = 0; i < 1000; i++) {
                 objects.startExpiry();

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 
-/** A fake that has only a flow count for each target, and reports that count for every proxy. */
+/** A fake {@link ActiveFlows} that counts flows per target only. Every proxy gets the same count for a target. */
 @FunctionalInterface
 public interface CountedFlows extends ActiveFlows {
 

@@ -63,7 +63,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_new_target_gets_no_weight_until_its_first_result_and_then_its_full_weight() {
+    void a_new_target_has_weight_zero_until_its_first_health_check_and_then_its_full_weight() {
         healthy("web: eth0 80" + TWO);
 
         rig.apply(CHECKED, "web: eth0 80" + THREE);
@@ -141,7 +141,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void only_new_targets_wait_for_a_first_check_when_health_checks_are_enabled() {
+    void enabling_health_checks_makes_new_targets_wait_for_a_check_but_not_existing_targets() {
         rig.apply("web: eth0 80 reject" + TWO);
         rig.apply(CHECKED, "web: eth0 80 reject" + THREE);
         assertThat(weights()).containsExactly(50, 50, 0);
@@ -211,7 +211,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_proxy_does_not_reject_all_connections_if_only_peers_report_the_failures() {
+    void a_proxy_keeps_using_its_targets_if_peers_report_all_down_but_local_checks_have_not_failed() {
         healthy("web: eth0 80 reject" + TWO);
 
         reported(1, false, 1);
@@ -249,7 +249,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void removing_a_target_does_not_release_its_health_override_on_peers() {
+    void removing_a_target_does_not_tell_peers_to_clear_its_health_override() {
         healthy("web: eth0 80" + TWO);
 
         rig.submit(new Event.ForceHealth("web", target(1).endpoint(), Optional.of(false)));
@@ -274,7 +274,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void restored_target_state_is_applied_before_a_simultaneous_configuration_change() {
+    void saved_target_state_is_not_lost_if_the_first_configuration_arrives_at_the_same_time() {
         Engine[] engine = new Engine[1];
         Dataplane interrupted = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {

@@ -59,7 +59,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void a_manually_broadcast_failure_overrides_local_checks_until_a_newer_report_arrives() {
+    void an_operators_unhealthy_report_overrides_local_checks_until_a_newer_report_arrives() {
         rig.tell(update(
                 Map.of(TARGET, new SharedFact.Health(false, "its disk", at(1, PEER)).saidByHand()),
                 Map.of(),
@@ -168,7 +168,7 @@ class ClusterUpdateTest {
     }
 
     @Test
-    void disabling_state_sharing_discards_earlier_peer_updates_but_not_later_ones() {
+    void disabling_drain_sharing_discards_only_the_peer_drains_received_before_it() {
         rig.engine.tell(drain(at(1, PEER), Optional.empty()));
         rig.engine.tell(ClusterUpdate.without(SELF, Set.of(Kind.DRAIN)));
         rig.tell(new ClusterUpdate(

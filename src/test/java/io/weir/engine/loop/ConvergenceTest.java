@@ -119,8 +119,8 @@ class ConvergenceTest {
     }
 
     /**
-     * Applies random events to an engine. As a reference, it independently computes the targets that a connection may
-     * be sent to.
+     * Applies random events to an engine. It also computes, without the engine, which targets a connection may be sent
+     * to, and checks the data path against them after every write.
      */
     private static final class History {
         private final Rig rig = new Rig();
@@ -130,7 +130,10 @@ class ConvergenceTest {
         private final Random failures = new Random(1);
         private int nextIndex = 2;
         private final Map<String, Integer> indices = new HashMap<>();
-        /** The allowed targets of each listener and route. Old targets stay allowed until the data path is in sync. */
+        /**
+         * The targets that each listener and route may select. A removed target stays in its set until the data path
+         * has the whole configuration.
+         */
         private final Map<Object, Set<Endpoint>> allowed = new HashMap<>();
 
         History(boolean failing) {
@@ -384,8 +387,9 @@ class ConvergenceTest {
         }
 
         /**
-         * Returns the listener's key with the protocol ignored. TCP and UDP share a proxy's routes, so a listener that
-         * is about to be removed may briefly use the new routes.
+         * Returns a key that is the same for the TCP and the UDP listener on an address and port. Both listeners use
+         * their proxy's routes. So when a change replaces one listener with the other, the old listener may briefly use
+         * the new routes, and the test must allow that.
          */
         private static ServiceKey place(ServiceKey key) {
             return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);

@@ -136,7 +136,7 @@ class EngineTest {
     }
 
     @Test
-    void new_lookup_tables_are_smaller_once_the_slot_array_is_half_full() {
+    void new_maglev_tables_are_smaller_once_their_bpf_map_is_half_full() {
         rig.links("eth0=2");
         String[] proxies = new String[520];
         for (int i = 0; i < proxies.length; i++) {
@@ -179,7 +179,7 @@ class EngineTest {
     }
 
     @Test
-    void a_program_is_detached_later_even_if_its_attach_call_reported_an_error() {
+    void a_program_whose_attach_succeeded_but_reported_an_error_is_detached_when_no_longer_needed() {
         rig.links("eth0=2 eth1=3");
         rig.apply(WEB);
         rig.dataplane.lies = write -> write instanceof Write.Attach;

@@ -203,7 +203,7 @@ class ReplaceTest {
     }
 
     @Test
-    void the_rollback_of_a_failed_reload_keeps_the_other_commands_in_the_same_batch() {
+    void rolling_back_a_reload_does_not_undo_other_commands_that_ran_with_it() {
         rig.dataplane.refuses = write -> write instanceof Write.Attach;
         CompletableFuture<Snapshot> first =
                 rig.engine.submit(new AddProxy(ProxyText.proxy("a: eth0 82 -> 10.0.0.5:1")));

@@ -189,7 +189,10 @@ class ScenarioTest {
             return words[0].equals("source") ? RateLimits.ofSources(rate) : RateLimits.ofTargets(rate);
         }
 
-        /** Parses a text such as {@code web 10.0.0.1:8080 …}, where {@code *} stands for all proxies. */
+        /**
+         * Parses the proxy name and the target at the start of a text such as {@code web 10.0.0.1:8080}. The name
+         * {@code *} stands for all proxies.
+         */
         private static ProxyTarget target(String text) {
             String[] words = text.split(" ");
             return new ProxyTarget(words[0], Endpoint.parse(words[1]));

@@ -40,13 +40,13 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void proxies_with_the_same_hosts_on_different_ports_have_the_same_table() {
+    void persistent_proxies_with_the_same_hosts_on_different_ports_have_equal_lookup_tables() {
         rig.apply(HTTP, HTTPS);
         assertThat(hosts(443)).hasSizeGreaterThan(1000).isEqualTo(hosts(80));
     }
 
     @Test
-    void a_persistent_source_route_with_the_same_hosts_has_the_same_table() {
+    void a_persistent_route_and_a_persistent_proxy_with_the_same_hosts_have_equal_lookup_tables() {
         rig.apply(
                 HTTP,
                 "ssh: eth0 22 -> 10.0.0.9:22; 10.0.0.0/8 persistent -> 10.0.0.1:22*50 10.0.0.2:22*30 10.0.0.3:22*20");
@@ -54,7 +54,7 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void without_persistence_the_table_also_depends_on_the_ports() {
+    void without_persistence_the_same_hosts_on_different_ports_get_different_lookup_tables() {
         rig.apply(HTTP.replace(" persistent", ""), HTTPS.replace(" persistent", ""));
         assertThat(hosts(443)).hasSameSizeAs(hosts(80)).isNotEqualTo(hosts(80));
     }

@@ -114,7 +114,7 @@ class AttachTest {
     }
 
     @Test
-    void a_filter_on_clsact_is_found_replaced_and_removed() throws Exception {
+    void a_tc_filter_on_a_clsact_qdisc_can_be_queried_replaced_and_detached() throws Exception {
         try (BpfProgram marked = object.program("marked").loaded()) {
             inside(() -> {
                 int index = NetworkInterfaces.index("left").orElseThrow();
@@ -137,7 +137,7 @@ class AttachTest {
     }
 
     @Test
-    void a_test_run_passes_the_ingress_interface_to_the_program() throws Exception {
+    void bpf_prog_test_run_passes_the_ingress_interface_to_the_program() throws Exception {
         try (BpfProgram first = object.program("first").loaded()) {
             inside(() -> {
                 int index = NetworkInterfaces.index("left").orElseThrow();
@@ -162,7 +162,7 @@ class AttachTest {
     }
 
     @Test
-    void a_new_address_is_reported_and_close_ends_the_wait() throws Exception {
+    void waiting_for_network_changes_returns_on_a_new_ip_address_or_on_close() throws Exception {
         NetworkChanges changes = inside(NetworkChanges::new);
         CompletableFuture<Boolean> told = CompletableFuture.supplyAsync(changes::await);
         namespaces.in("a", "ip address add 10.9.8.1/24 dev left");

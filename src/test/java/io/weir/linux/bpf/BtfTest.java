@@ -48,7 +48,7 @@ class BtfTest {
     }
 
     @Test
-    void an_enum_has_its_names_and_values() {
+    void the_names_and_values_of_enum_constants_are_read() {
         assertThat(Btf.ofObject(elf).enumeration("colour")).contains(Map.of("COLOUR_RED", 1L, "COLOUR_BLUE", 7L));
         assertThat(Btf.ofObject(elf).enumeration("no_such")).isEmpty();
     }

@@ -196,7 +196,7 @@ class LibbpfTest {
     }
 
     @Test
-    void a_program_array_accepts_only_programs_with_the_same_frags_flag() {
+    void a_tail_call_map_accepts_only_programs_with_the_same_xdp_has_frags_flag() {
         object.load();
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram second = object.program("second").loaded();
@@ -232,7 +232,7 @@ class LibbpfTest {
     }
 
     @Test
-    void pinned_maps_are_adopted_by_the_next_object() throws IOException {
+    void a_newly_loaded_bpf_object_reuses_a_pinned_map() throws IOException {
         Path pins = Path.of("/sys/fs/bpf/weirtest-" + ProcessHandle.current().pid());
         Files.createDirectory(pins);
         try {

@@ -15,8 +15,8 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.VarHandle;
 
 /**
- * An AF_XDP socket that only sends frames of zeros. All its descriptors point to the same memory, so sending only needs a new
- * producer index. It works with any driver, because the kernel copies the frames.
+ * An AF_XDP socket that only sends frames filled with zeros. All TX descriptors point to the same buffer, so frames are
+ * queued by just advancing the TX ring's producer index. The socket uses copy mode, which works with any driver.
  */
 public final class XdpSocket implements AutoCloseable {
 
@@ -60,7 +60,7 @@ public final class XdpSocket implements AutoCloseable {
     private static final int DESCRIPTOR_BYTES = 16;
     private static final int DESCRIPTOR_LENGTH = 8;
 
-    /** The maximum number of frames in flight. A veth queues 256 and drops the rest. */
+    /** The maximum number of frames in flight. It is below 256, because a veth device drops frames beyond that. */
     private static final int ENTRIES = 128;
 
     private static final int CHUNK_BYTES = 2048;

@@ -72,7 +72,7 @@ class LockFileTest {
     }
 
     @Test
-    void another_user_cannot_block_the_lock_with_a_read_lock_on_the_old_lock_file() throws IOException {
+    void locking_succeeds_even_if_another_user_holds_a_read_lock_on_the_legacy_lock_file() throws IOException {
         assertThat(other("65534", former, "read", 7)).isEqualTo("locked");
         try (LockFile.Held _ = file.tryLock(7).orElseThrow()) {
             assertThat(file.holder(7)).contains(ProcessHandle.current().pid());
@@ -86,7 +86,7 @@ class LockFileTest {
     }
 
     @Test
-    void an_older_version_conflicts_with_this_version_only_if_both_lock_the_same_byte() throws IOException {
+    void a_write_lock_on_the_legacy_lock_file_conflicts_only_with_a_lock_on_the_same_byte() throws IOException {
         assertThat(other("0", former, "write", 7)).isEqualTo("locked");
         assertThat(file.tryLock(7)).isEmpty();
         assertThat(file.holder(7)).isEqualTo(Optional.of(others.getFirst().pid()));

@@ -53,7 +53,7 @@ class RateLimitedVethTest {
     }
 
     @Test
-    void an_incomplete_or_changed_pair_is_repaired() throws Exception {
+    void an_incomplete_or_modified_veth_pair_is_repaired() throws Exception {
         namespaces.make("a");
         namespaces.in("a", "ip link add one type veth peer name two");
         RateLimitedVeth pair =

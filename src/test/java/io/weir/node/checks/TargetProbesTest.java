@@ -53,7 +53,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Uses loopback servers, a fake resolver, a real engine and an in-memory data path. */
+/** Tests a node's health checks and DNS lookups, with loopback servers, a fake resolver and a fake data path. */
 class TargetProbesTest {
 
     private static final String LIVE = "127.0.0.1";
@@ -112,7 +112,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_check_failure_is_classified_as_local_by_its_error_type_not_its_message() throws Exception {
+    void the_error_type_decides_whether_a_failed_check_is_this_hosts_fault() throws Exception {
         start(config(false, target(LIVE, 50, "") + target(DEAD, 50, "")));
         EngineReporter reporter = new EngineReporter(engine, new CheckLatencies());
         HealthTrack unhealthy =
@@ -162,7 +162,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void forced_health_overrides_check_results_until_it_is_released() throws Exception {
+    void a_manual_health_override_takes_precedence_over_checks_until_it_is_removed() throws Exception {
         start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
         await(() -> weights().equals(List.of(100, 0)));
 
@@ -176,7 +176,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_named_target_tracks_dns_and_keeps_its_addresses_when_a_lookup_fails() throws Exception {
+    void a_target_given_by_host_name_follows_dns_and_keeps_its_addresses_if_a_lookup_fails() throws Exception {
         records.put("web.test", List.of("10.0.0.1", "10.0.0.2"));
         start(config(false, "{:host \"web.test\" :port 80 :weight 60 :dns-refresh-seconds 1}" + target(LIVE, 40, "")));
         assertThat(targets()).extracting(TargetStatus::weight).containsExactly(30, 30, 40);

@@ -66,7 +66,7 @@ class FirewallTest {
                 "accept |        | ip saddr 10.0.0.1 drop",
                 "accept | drops  | goto closed"
             })
-    void an_input_packet_counts_as_dropped_only_if_that_is_certain(String policy, String result, String rule)
+    void an_input_packet_is_reported_as_dropped_only_if_a_drop_is_certain(String policy, String result, String rule)
             throws Exception {
         String text = rule.endsWith(" accepts it") ? "" : rule + ";";
         namespaces.in(
@@ -104,7 +104,7 @@ class FirewallTest {
                 "drop   | passes | ct state vmap { new : accept }",
                 "drop   |        | ip saddr 10.0.0.0/8 accept"
             })
-    void a_forwarded_packet_counts_as_accepted_only_if_that_is_certain(String policy, String result, String rule)
+    void forwarding_is_reported_as_allowed_only_if_acceptance_is_certain(String policy, String result, String rule)
             throws Exception {
         namespaces.in(
                 "lb",

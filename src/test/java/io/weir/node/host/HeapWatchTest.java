@@ -12,7 +12,7 @@ class HeapWatchTest {
         "31, 0, false", // the old generation is too small to be worth collecting
         "33, 0, true",
         "33, 16, true",
-        "39, 20, false", // it has not doubled since the last collection
+        "39, 20, false", // the old generation has not doubled since the last collection
         "41, 20, true",
         "90, 60, false"
     })

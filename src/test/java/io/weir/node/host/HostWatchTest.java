@@ -97,7 +97,7 @@ class HostWatchTest {
     }
 
     @Test
-    void the_initial_targets_are_used_until_the_engine_has_a_configuration() throws Exception {
+    void the_targets_given_at_startup_are_watched_until_a_configuration_is_applied() throws Exception {
         try (HostWatch _ = watch()) {
             namespaces.in("lb", "ip link set front mtu 1400");
             await(() -> view.asked.size() > 1);

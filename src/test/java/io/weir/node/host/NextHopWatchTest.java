@@ -86,7 +86,7 @@ class NextHopWatchTest {
     }
 
     @Test
-    void unneeded_neighbour_entries_are_released_and_deleted_ones_are_restored() throws Exception {
+    void only_the_neighbour_entries_of_current_targets_are_kept_managed() throws Exception {
         try (NextHopWatch watch = watch()) {
             watch.changed(Set.of(TARGET, TARGET_V6));
             await("10.9.0.2", line -> line.contains("managed"));

@@ -39,7 +39,7 @@ class NodeSummaryTest {
         assertThat(SystemdNotifier.summary(SERVES)).isEqualTo("1 proxy, 2 targets");
     }
 
-    /** systemd parses each line of a message as a separate variable. */
+    /** The summary must be one line, because systemd parses each line of an sd_notify message as a variable. */
     @Test
     void the_summary_has_only_the_first_line_of_a_kernel_error() {
         assertThat(SystemdNotifier.summary(unattached("loading weir_tc failed: EACCES\n  R1 is no pointer")))

@@ -30,7 +30,7 @@ class RuntimeFileTest {
         "STANDBY, standby-e2e0a2fc",
         "RELOAD, reload-3806372604",
     })
-    void file_names_are_those_of_the_released_versions(RuntimeFile file, String name) {
+    void runtime_file_names_are_unchanged_from_released_versions(RuntimeFile file, String name) {
         assertThat(file.path(Path.of("/sys/fs/bpf/weir"))).isEqualTo(Path.of("/run/weir", name));
     }
 

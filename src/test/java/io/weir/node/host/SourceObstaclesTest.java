@@ -81,7 +81,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void the_source_address_defaults_to_an_on_link_VIP_and_then_to_the_host_address() {
+    void the_default_source_address_is_an_on_link_VIP_or_else_the_host_address() {
         assertThat(Node.of(LISTED, "", NEAR).uses()).containsExactly(use(SPARE, Origin.LISTED));
         assertThat(Node.of(FULL, ":source-addresses [\"192.0.2.81\"]", NEAR).uses())
                 .containsExactly(use(SPARE, Origin.LISTED));
@@ -147,7 +147,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void hairpin_is_advised_if_targets_are_in_the_listeners_network() {
+    void hairpin_is_recommended_if_targets_are_in_the_same_subnet_as_the_listener() {
         assertThat(Node.of("", "", NEAR).risks())
                 .singleElement()
                 .asString()

@@ -163,7 +163,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void two_clients_need_only_one_table_scan_each_if_they_use_the_same_cursors() {
+    void two_clients_paging_with_identical_cursors_cause_only_two_flow_table_scans() {
         track(IntStream.rangeClosed(1, 50));
         for (int port = 0; port < 50; port++) {
             assertThat(ports(after(port, 1))).containsExactly(port + 1).isEqualTo(ports(after(port, 1)));

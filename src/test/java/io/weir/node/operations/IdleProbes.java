@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
-/** Resolves host names on request, but checks no target and watches no name. */
+/** A stub of {@link Probes} that only does one-time DNS lookups. It runs no health checks and no DNS refreshes. */
 @FunctionalInterface
 public interface IdleProbes extends Probes {
 

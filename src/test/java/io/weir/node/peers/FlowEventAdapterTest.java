@@ -54,7 +54,10 @@ class FlowEventAdapterTest {
                 Instant.EPOCH, connection, Duration.ofSeconds(3), new Flow.Totals(0, 0, 0, 0), FlowEvent.Ending.FIN);
     }
 
-    /** The BPF flow table stores no IPv6 zone (%eth0). Events must drop it too, to match the flows of a table scan. */
+    /**
+     * Flows reach peers both from events and from scans of the BPF flow table. The table stores no IPv6 zone (%eth0),
+     * so events must drop it too. Otherwise the two versions of one flow would differ.
+     */
     @Test
     void a_flow_is_replicated_without_the_ipv6_zone_of_its_target() {
         Connection connection = to(Optional.of(Endpoint.of("fe80::2%eth0", 8080)));
@@ -109,7 +112,7 @@ class FlowEventAdapterTest {
     }
 
     @Test
-    void a_spliced_flow_is_replicated_with_its_splice_data() {
+    void a_syn_proxied_flow_is_replicated_with_its_sequence_offset_and_window_scales() {
         Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(-7, 8));
         Connection connection = new Connection(
                 Protocol.TCP, CLIENT, VIP, Optional.of("web"), Optional.of(Endpoint.of("fe80::2", 8080)), splice);
@@ -117,7 +120,7 @@ class FlowEventAdapterTest {
         assertThat(opened).extracting(FlowRecord::splice).containsExactly(splice);
     }
 
-    /** The adapter reads only the time and the forwarding mode from a raw event. */
+    /** Returns a dummy data path event with the given time. The adapter reads only its time and forwarding mode. */
     private static RawEvent at(long nanos) {
         Flow.Peer any = new Flow.Peer(IpAddress.parse("192.0.2.1"), 1);
         return new RawEvent(

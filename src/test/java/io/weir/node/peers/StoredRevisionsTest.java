@@ -98,7 +98,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void the_first_revision_stores_its_lists_identically_on_all_nodes() throws IOException {
+    void the_first_revision_embeds_its_access_lists_without_node_specific_data() throws IOException {
         Files.writeString(file, "{" + proxies(":deny {:file \"" + list + "\"}") + " :settings {:revisions true}}");
         revisions = directory.resolve("empty");
 
@@ -108,7 +108,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_revision_without_embedded_access_lists_needs_the_list_file_or_a_cached_copy() throws IOException {
+    void a_revision_that_only_names_its_access_list_needs_the_list_file_or_a_cached_copy() throws IOException {
         store(allowing, 0);
         assertThat(allowed(start(false))).containsExactly(STAFF);
         kept.write(List.of(PrefixFiles.read(list)));
@@ -123,7 +123,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void an_access_list_reload_can_be_rolled_back_right_after_an_upgrade() throws IOException {
+    void a_reload_of_an_access_list_can_be_rolled_back_even_if_it_is_the_first_after_an_upgrade() throws IOException {
         // Use a unique pin path, because the name of the node's access list cache is derived from it.
         Files.writeString(file, "{:proxies [] :settings {:revisions true :pin-path \"/sys/fs/bpf/upgraded-lists\"}}");
         store(allowing, 0);
@@ -171,7 +171,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_missing_revision_directory_prevents_startup_only_after_a_reboot() throws IOException {
+    void a_missing_revision_directory_prevents_startup_after_a_reboot_but_not_after_a_restart() throws IOException {
         Revision running = runWithList();
         Files.move(revisions, directory.resolve("gone"));
 
@@ -184,7 +184,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_missing_revision_directory_prevents_startup_even_if_the_revision_marker_is_damaged() throws IOException {
+    void a_missing_revision_directory_prevents_startup_even_if_the_last_revision_id_is_lost() throws IOException {
         Revision running = runWithList();
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);
@@ -206,7 +206,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void the_node_starts_with_its_last_revision_if_a_fetched_one_cannot_run() throws IOException {
+    void the_node_starts_with_the_revision_it_last_ran_if_a_newer_revision_is_invalid() throws IOException {
         Revision running = runWithList();
         store("{" + proxies(":notify \"unknown\"") + "}", 0);
 

@@ -60,7 +60,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void traffic_to_the_fixed_address_of_a_vrrp_backup_is_not_reported() {
+    void traffic_to_a_vrrp_backups_own_address_causes_no_warning() {
         counts.connect(0, TARGET, 1, 1);
         for (int second = 10; second < 13; second++) {
             counts.connect(2, TARGET, second, 1);
@@ -70,7 +70,7 @@ class BackupTrafficTest {
     }
 
     @Test
-    void traffic_to_a_routed_VIP_is_not_reported_if_the_node_is_master_of_any_vrrp_instance() {
+    void a_node_that_is_master_of_one_vrrp_instance_does_not_warn_about_routed_vips() {
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         at(10);
         counts.connect(0, TARGET, 1, 0);

@@ -52,7 +52,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_standalone_node_is_unready_from_the_loss_of_a_VIP_until_the_VIP_returns() {
+    void a_standalone_node_that_loses_a_VIP_is_unready_until_the_VIP_returns() {
         assertThat(poll(SINGLE, Map.of(), host(VIP, ROUTED))).isEmpty();
         assertThat(poll(SINGLE, Map.of(), host())).containsExactly(VIP + " unready", ROUTED + " unready");
         assertThat(vips.find(SINGLE, Map.of(), host(ROUTED)))
@@ -87,7 +87,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_node_with_mixed_vrrp_roles_reports_a_missing_VIP_only_if_it_had_the_VIP_before() {
+    void a_node_that_is_both_vrrp_master_and_backup_reports_only_VIPs_that_it_had_and_lost() {
         Map<String, VipRole> roles = Map.of("a", MASTER, "b", BACKUP);
         assertThat(poll(PAIRED, roles, host(ROUTED))).isEmpty();
         assertThat(poll(PAIRED, roles, host())).containsExactly(ROUTED + " unready");

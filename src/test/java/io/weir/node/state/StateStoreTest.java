@@ -152,7 +152,7 @@ class StateStoreTest {
                 List.of(new Proxy("web", listen, group, List.of(), List.of(), false, Optional.empty())), settings);
     }
 
-    /** Returns a configuration with ten targets. With eight or fewer, the weights would have to sum to 100. */
+    /** Returns a configuration with ten targets. The first targets use the ports in {@code first}. */
     private static Desired ten(Settings settings, int... first) {
         return desired(
                 settings,
@@ -231,7 +231,7 @@ class StateStoreTest {
         "boot-1, /etc/weir/other.edn, false, false",
         "boot-1, '', false, false"
     })
-    void stored_drains_are_discarded_only_if_a_detached_node_starts_with_another_config_file(
+    void stored_drains_are_discarded_only_for_a_new_data_path_and_config_file_in_the_same_boot(
             String boot, String file, boolean isAdopted, boolean isKept) {
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 

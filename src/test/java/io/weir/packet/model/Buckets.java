@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Token buckets for rate limits, per client or per target. One connection costs HZ tokens, so that a bucket gains a
- * whole number of tokens per jiffy.
+ * Token buckets for rate limits, per client or per target. One connection costs HZ tokens, where HZ is the number of
+ * jiffies per second. A limit of N connections per second then adds exactly N tokens per jiffy, without fractions.
  */
 final class Buckets<T> {
 
@@ -16,7 +16,10 @@ final class Buckets<T> {
 
     private final Map<T, Level> levels = new HashMap<>();
 
-    /** Whether the limit allows a new flow. Charges the bucket if the limit counts attempts. */
+    /**
+     * Whether the rate limit allows a new flow. Takes tokens now if the limit counts connection attempts. If it counts
+     * completed handshakes, {@link #completes} takes the tokens later.
+     */
     boolean begins(T of, Optional<Rate> limit, boolean isTcp, long now) {
         if (limit.isEmpty() || limit.get().count() == Rate.Count.ATTEMPTS) {
             return take(of, limit, now);

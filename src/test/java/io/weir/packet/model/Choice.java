@@ -57,8 +57,8 @@ final class Choice {
     }
 
     /**
-     * Returns the listener for the packet's VIP. If there is none, an untagged packet falls back to the listener for
-     * the whole interface.
+     * Returns the listener for the packet's VIP. If there is none, a packet without a VLAN tag falls back to the
+     * listener that matches any address on the ingress interface.
      */
     Optional<Setup.Listener> listener(Reading packet, Side side) {
         List<Setup.Listener> right = setup.listeners().stream()
@@ -88,9 +88,9 @@ final class Choice {
 
     /** The situations in which the model checks whether a flow's previous target may still be used. */
     enum How {
-        /** A new connection reuses a client port. It keeps the previous target if that target accepts connections. */
+        /** A new connection reuses a client port. The old connection's target is kept if it accepts connections. */
         NEW,
-        /** A new connection reuses a client port. It keeps the previous target only if the hash chooses it again. */
+        /** Like {@link #NEW}, but the old connection's target is kept only if the hash selects that target again. */
         AFRESH,
         /** A datagram arrives for an existing UDP flow. */
         DATAGRAMS
@@ -114,7 +114,7 @@ final class Choice {
                         || (how == How.DATAGRAMS && setup.members(slice, false).contains(target));
     }
 
-    /** Returns the targets in the order in which they are tried. The order starts at the flow's hash slot. */
+    /** Returns the targets in the order in which they are tried, starting at the flow's slot in the Maglev table. */
     List<Integer> inTurn(Setup.Listener listener, Reading packet) {
         List<Integer> slots = slots(group(listener, packet), packet.family);
         boolean persistent =

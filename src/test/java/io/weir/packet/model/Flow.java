@@ -41,21 +41,21 @@ final class Flow {
     State state;
     int flags;
     int acknowledgment;
-    /** Whether a packet had the target's source address but arrived on the wrong interface. */
+    /** Whether an apparent reply from the target arrived on the wrong interface, and so may have been spoofed. */
     boolean unproven;
-    /** Whether the same client port also has a direct connection to the target that bypasses Weir. */
+    /** Whether the client also has a direct connection to the target, bypassing Weir, from the same port. */
     boolean another;
 
     long seen;
     long created;
-    /** When the target of this UDP flow was last checked. */
+    /** When the model last checked whether this UDP flow may stay with its target. */
     long asked;
 
     NodeId owner;
     final long[] packets = new long[2];
     final long[] bytes = new long[2];
     int bucket;
-    /** The flow's position in the eviction order. Higher values are evicted later, and 0 is never evicted. */
+    /** The flow's position in the eviction order. The lowest value goes first, but 0 means that it is never evicted. */
     long turn;
 
     Flow(Key key, int proxy, IpAddress address, int port, State state) {

@@ -64,7 +64,7 @@ final class Frame {
         for (int i = 0; i < complement.length; i++) {
             complement[i] = (byte) ~complement[i];
         }
-        // An odd last byte is padded with zero, and the complement of this padding is 0xff.
+        // The checksum pads data of odd length with a zero byte. The old data is complemented, so its pad is 0xff.
         int padding = before.length % 2 == 0 ? 0 : 0xff;
         return new Checksum()
                 .add(~checksum & 0xffff)

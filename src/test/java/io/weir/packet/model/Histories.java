@@ -82,7 +82,7 @@ final class Histories {
         this.portsApart = chance(50) ? 100 : 0;
     }
 
-    /** Returns a random non-empty subset. A small subset of the hosts gives each flow more packets. */
+    /** Returns a random non-empty subset. With fewer hosts to choose from, more packets belong to the same flow. */
     private <T> List<T> some(T[] of) {
         List<T> shuffled = new ArrayList<>(List.of(of));
         Collections.shuffle(shuffled, random);
@@ -118,7 +118,10 @@ final class Histories {
         return chance(30) ? setup.withTotals() : setup;
     }
 
-    /** Sometimes picks a rate limit. Its bucket gains a whole number of tokens per half second. */
+    /**
+     * Returns a random rate limit in 15 % of the calls. Its token bucket gains a whole number of tokens per half
+     * second.
+     */
     private Optional<Rate> limit() {
         return chance(15)
                 ? Optional.of(new Rate(1 + random.nextInt(2), 1 + random.nextInt(4), any(Rate.Count.values())))
@@ -198,8 +201,9 @@ final class Histories {
     }
 
     /**
-     * Returns a random flow age in milliseconds, but never exactly one second. An RST within that time counts as a
-     * failure, and at the exact limit the kernel's running clock and the model's stopped clock could disagree.
+     * Returns a random flow age in milliseconds, but never exactly one second. A target's RST in a flow's first second
+     * counts as a failure. At exactly one second, the kernel and the model could disagree about that, because only the
+     * kernel's clock keeps running during the test.
      */
     private int age() {
         int seconds = random.nextInt(20);
@@ -268,7 +272,7 @@ final class Histories {
                 chance(30) ? PeerFlows.idle(flow, Duration.ofSeconds(7)) : flow);
     }
 
-    /** Picks a client port. In half of the sequences, each VIP has its own ports; in the rest, all VIPs share them. */
+    /** Picks a client port. In half of the generated tests, each VIP gets its own range of client ports. */
     private int clientPort(Role vip) {
         return 40000 + portsApart * Arrays.asList(VIPS).indexOf(vip) + random.nextInt(ports);
     }

@@ -37,7 +37,7 @@ final class Memory {
     /**
      * Creates empty tables.
      *
-     * @param connections the maximum number of local flows, which also applies to replicated flows
+     * @param connections the maximum number of local flows. Replicated flows have a separate limit of the same size
      * @param small whether the flow table has only one bucket
      */
     Memory(int connections, boolean small) {

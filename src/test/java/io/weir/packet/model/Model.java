@@ -45,7 +45,10 @@ final class Model {
     /** The action taken on a packet, and the resulting frame. The frame is null if the packet was dropped. */
     record Outcome(Hook.Verdict verdict, byte[] frame) {}
 
-    /** Applies a peer's report about a flow. Returns false and does nothing if the report could match two flows. */
+    /**
+     * Applies a peer's report about a flow. Ignores the report and returns false if the target's replies would match
+     * both the reported flow and an existing replica.
+     */
     boolean told(Histories.Word word) {
         if (word.what() == Histories.What.CARRIES && peers.isAmbiguous(word.flow())) {
             return false;
@@ -226,8 +229,8 @@ final class Model {
     }
 
     /**
-     * Whether a SYN that matches an existing flow goes to that flow's target. If not, a new target is chosen, and an
-     * old flow that is still open is kept until the new handshake completes.
+     * Whether a SYN that matches an existing flow reuses that flow's target. If not, the caller chooses a new target.
+     * If the existing flow is still open, it stays until the new handshake completes.
      */
     private boolean reopens(Side side, Reading packet, Flow flow) {
         boolean late = memory.isOver(flow);

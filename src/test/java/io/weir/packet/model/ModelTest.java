@@ -32,7 +32,10 @@ import org.junit.jupiter.api.Test;
 class ModelTest {
 
     private static final int STEPS = 150;
-    /** The limit for a sequence's simulated time, in seconds. It keeps all time differences below 2^31 jiffies. */
+    /**
+     * The maximum simulated duration of one packet sequence, in seconds. The tests use 1,000,000 jiffies per second, so
+     * this limit keeps all time differences below 2^31 jiffies.
+     */
     private static final double LONGEST_AGE = 2000;
 
     private static final int ROOMY = 1000;

@@ -22,8 +22,8 @@ final class Output {
     }
 
     /**
-     * Whether a packet with a target's source address arrived on the interface that leads to that target. A packet with
-     * a VLAN tag is accepted if the target may be behind a VLAN.
+     * The reverse path check for replies: whether the packet arrived on the interface that leads to its source address.
+     * A packet with a VLAN tag also passes if the route to its source uses a stacked interface, such as a VLAN.
      */
     boolean isFromTarget(Hook hook, Side side, Reading packet) {
         boolean isHidden = packet.tagged && hook != Hook.EGRESS && Way.mayBeTagged(packet.source);
@@ -35,9 +35,9 @@ final class Output {
     }
 
     /**
-     * Whether this reply must stay untranslated, because it is routed to the peer that owns the flow. This applies only
-     * to replies from a server on this host. The model omits the check for a local VIP, because this host has no VIP in
-     * these tests.
+     * Whether a reply from a server on this host must be sent untranslated. That is the case if a peer owns the flow
+     * and the reply is routed to that peer. The real data path also checks whether this host has the VIP. The model
+     * omits that check, because this host has no VIP in these tests.
      */
     static boolean isLeftToPeer(Hook hook, Reading packet, Flow flow) {
         return hook == Hook.EGRESS
@@ -77,8 +77,9 @@ final class Output {
     }
 
     /**
-     * Returns the reason code for a packet to a link-local address. The packet is not sent if it needs the kernel's
-     * stack, because the stack would choose the wrong interface or find no route.
+     * Returns the reason code for a packet to a link-local address. A packet with a VLAN tag or IP options, or above
+     * the MTU, would normally be passed to the kernel's stack. Here it is dropped, because the stack would choose the
+     * wrong interface or find no route.
      */
     private static Reason linkObstacle(Reading packet, Way way) {
         if (packet.tagged || packet.options || packet.bytes() > way.side().mtu()) {
@@ -96,8 +97,8 @@ final class Output {
     }
 
     /**
-     * Whether TC egress will translate the packet when the kernel's stack sends it. This requires that the data path is
-     * attached to the outgoing interface, and that no tunnel hides the header.
+     * Whether the TC egress program will translate the packet after the kernel's stack has routed it. The data path
+     * must be attached to the outgoing interface, and the packet must not be encapsulated in a tunnel by then.
      */
     private static boolean isTranslatedLater(Way way) {
         return switch (way.obstacle()) {

@@ -7,7 +7,7 @@ import io.weir.packet.Setup;
 import io.weir.packet.Tables.Key;
 import io.weir.packet.Tables.State;
 
-/** Models the flow reports of peers. */
+/** Models how the data path stores and takes over the flows that peers replicate to this node. */
 final class Peers {
 
     private final Memory memory;
@@ -43,8 +43,8 @@ final class Peers {
     }
 
     /**
-     * Adds a peer's flow. This node becomes the owner at once if it already forwards the connection without having seen
-     * the handshake.
+     * Adds a replica of a peer's flow. This node may have picked up the connection already, which means that it
+     * forwards the connection without having seen its handshake. In that case, this node becomes the owner at once.
      */
     void put(NodeId owner, FlowRecord told, Choice choice, Setup setup) {
         if (putShadow(owner, told, setup)
@@ -54,8 +54,8 @@ final class Peers {
     }
 
     /**
-     * Stores a peer's flow, and returns whether it was stored. This node may have the same flow as a local flow. The
-     * local flow is kept if it is newer or had packets recently. Otherwise the peer becomes the owner.
+     * Stores a replica of a peer's flow, and returns whether it was stored. This node may already forward the same flow
+     * itself. It keeps its own flow if that is newer or had packets recently. Otherwise the peer becomes the owner.
      */
     boolean putShadow(NodeId owner, FlowRecord told, Setup setup) {
         Flow flow = flow(told);

@@ -63,7 +63,8 @@ final class Reading {
     }
 
     /**
-     * Whether the frame has only Ethernet, IP and transport headers, and all of them are complete. XDP sends only such frames.
+     * Whether the frame has no VLAN tag, IP options or extension headers, and is not a fragment. XDP forwards only such
+     * frames.
      */
     boolean isPlain() {
         return !tagged && !first && !later && transport - network == (family == Family.V4 ? 20 : 40);

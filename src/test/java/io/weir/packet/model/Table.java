@@ -13,7 +13,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** The model's flow table. It models bucket positions only for a minimal table that holds a single address family. */
+/**
+ * The flow table of the reference model, which predicts what the BPF programs do. Hash buckets and eviction are
+ * modelled only if {@code small} is set. That setting stands for a table of minimal size with flows of a single address
+ * family.
+ */
 final class Table {
 
     private static final int NEIGHBOURS = 16;
@@ -104,7 +108,7 @@ final class Table {
         turn(flow);
     }
 
-    /** Makes this flow the last to be evicted. */
+    /** Moves a half-open flow to the end of the eviction order. Any other flow becomes exempt from eviction. */
     void turn(Flow flow) {
         flow.turn = flow.isIn(Flow.HALF_OPEN) ? ++turns : 0;
     }

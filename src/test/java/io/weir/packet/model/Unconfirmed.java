@@ -66,8 +66,8 @@ final class Unconfirmed {
                 && !packet.later
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payload(packet) != 0) {
-            // Data is never the answer to a SYN, so this packet belongs to another connection.
-            // The model omits the same rule for a bare ACK, because these tests never trigger it.
+            // A data segment cannot be the answer to a SYN, so this packet belongs to another connection. The data path
+            // treats a bare ACK in the same way. This model omits that case, because no test triggers it.
             half.another = true;
             return null;
         }
@@ -105,7 +105,7 @@ final class Unconfirmed {
         return new Found(shadowed, false, confirm(packet, shadowed, false));
     }
 
-    /** Whether a client's packet belongs to a newer connection whose SYN this node has seen. */
+    /** Whether a client's packet belongs to a half-open flow that has reused the ports of an older connection. */
     boolean isBegunAnew(Reading packet) {
         Flow half = memory.table.ofClient(packet.key(), Flow.HALF_OPEN, memory.now);
         if (half == null || isPickedUp(half)) {
@@ -230,8 +230,8 @@ final class Unconfirmed {
     }
 
     /**
-     * Moves a half-open flow to the next target, skipping targets that already have a connection from this client port.
-     * Returns null if no target is left.
+     * Moves a half-open flow to the next target. Skips each target that already has a connection from the same client
+     * address and port. Returns null if no target is left.
      */
     private Flow elsewhere(Setup.Listener listener, Reading packet, Flow before) {
         State state = packet.protocol == UDP ? State.UDP_NEW : State.SYN_SENT;
@@ -274,9 +274,10 @@ final class Unconfirmed {
     }
 
     /**
-     * Marks a flow's handshake as complete, and returns whether that succeeded.
+     * Marks a flow's handshake as complete, and returns whether that succeeded. It fails if the target's replies would
+     * also match another flow.
      *
-     * @throws Refusal if the packet is from the client, and the target's replies would match more than one flow
+     * @throws Refusal if a client's packet causes that conflict
      */
     private boolean confirm(Reading packet, Flow flow, boolean byTarget) throws Refusal {
         State before = flow.state;

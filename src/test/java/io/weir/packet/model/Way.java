@@ -49,7 +49,10 @@ record Way(Reason obstacle, Side side, Mac next) {
                 || isIn(address, "203.0.113.0/24", "2001:db8:a::/64");
     }
 
-    /** Whether packets from an address may arrive on an interface. For tunnels this is unknown, so all are allowed. */
+    /**
+     * The reverse path check: whether the route to {@code address} uses the interface {@code side}. An address that is
+     * routed through a tunnel passes on every interface, because its packets may arrive on any of them.
+     */
     static boolean leadsTo(IpAddress address, Side side) {
         if (isIn(address, "10.8.0.0/24", "2001:db8:8::/64")) {
             return true;
@@ -57,7 +60,10 @@ record Way(Reason obstacle, Side side, Mac next) {
         return side(address).equals(Optional.of(side)) && !isOwn(address);
     }
 
-    /** Whether packets from an address may have a VLAN tag. They may if the route to it uses a stacked interface. */
+    /**
+     * Whether packets from an address may have a VLAN tag. They may if the route to the address uses an interface that
+     * is stacked on another interface, as a VLAN device is.
+     */
     static boolean mayBeTagged(IpAddress address) {
         return side(address).filter(side -> side == Side.UNLINKED).isPresent() && !isOwn(address);
     }
@@ -90,13 +96,13 @@ record Way(Reason obstacle, Side side, Mac next) {
     }
 
     /**
-     * Whether the host receives packets for this address itself. This is true for its own address and for the IPv4
-     * broadcast address. If forwarding is on, it is also true for the IPv6 subnet-router anycast address.
+     * Whether the kernel delivers packets for this address locally. It does so for the host's own address and for the
+     * IPv4 broadcast address. If forwarding is on, it also does so for the IPv6 subnet-router anycast address.
      */
     private static boolean isOwn(IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
             long host = address.low() & 255;
-            return host == 254 || host == 255; // host 0 is not a broadcast address since Linux 5.14
+            return host == 254 || host == 255; // .254 is this host; .0 is not a broadcast address since Linux 5.14
         }
         boolean forwards = !side(address).equals(Optional.of(Side.QUIET));
         return address.low() == 0xfe || (address.low() == 0 && forwards);
