@@ -65,7 +65,7 @@ public final class ProcessReaper implements AutoCloseable {
         return closed;
     }
 
-    /** Kills all programs and their children before it returns, including programs that are still running. */
+    /** Kills the running programs, and the children that any program has left behind, before it returns. */
     @Override
     public void close() {
         synchronized (this) {

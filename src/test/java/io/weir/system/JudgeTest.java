@@ -25,7 +25,7 @@ class JudgeTest {
     /** All times are in seconds after the start of a drain. */
     @ParameterizedTest(name = "served at {0} s and {1} s")
     @CsvSource({"-0.9, -0.6, true", "-0.9, 0.5, false", "2.0, -0.6, false"})
-    void reaching_two_servers_violates_persistence_only_if_both_were_reached_before_the_drain(
+    void a_client_that_changes_its_server_violates_persistence_unless_a_drain_came_first(
             double firstServed, double secondServed, boolean isViolation) {
         double drain = history.begin(Rule.POOL_CHANGES, _ -> true).from;
         connect(1, drain - 1.0, drain + firstServed, 1);

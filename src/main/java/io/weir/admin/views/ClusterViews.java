@@ -86,7 +86,7 @@ public final class ClusterViews {
             long otherVersion) {}
 
     /**
-     * @param name the node's configured id, or else its host name. If a host name is not unique, the id is appended
+     * @param name the node's configured id, or else its host name. Duplicate host names get a unique suffix
      * @param state {@code alive}, {@code suspected}, {@code dead} or {@code left}
      * @param self whether the listed node is the node that answers the request
      * @param boot an id that changes with each start

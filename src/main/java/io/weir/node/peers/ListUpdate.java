@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /** An update that changes no list. Applying it stores any active list that the running revision lacks. */
+    /** Keeps the lists that are in use. Any of them that the running revision lacks is copied into a new revision. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**
