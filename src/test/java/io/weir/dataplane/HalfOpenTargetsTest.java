@@ -3,6 +3,7 @@ package io.weir.dataplane;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.AbiCheck;
+import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.ObjectFiles;
@@ -46,12 +47,34 @@ class HalfOpenTargetsTest {
     void half_open_flow_is_counted_for_its_target_and_proxy() {
         try (KernelDataplane dataplane = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of())) {
             dataplane.apply(new Write.PutTarget(7, TARGET));
-            AdoptedFlows.put(pins.resolve(AbiCheck.hash()), List.of(unanswered()));
+            AdoptedFlows.put(
+                    pins.resolve(AbiCheck.hash()),
+                    List.of(halfOpen(40000, Protocol.UDP, FlowState.UDP_NEW, EarlierFlow.Translation.NONE)));
             assertThat(dataplane.flowsOn(7)).isEqualTo(1);
             assertThat(dataplane.flowsOn(8)).isZero();
             assertThat(dataplane.flowsOn(3, 7)).isEqualTo(1);
             assertThat(dataplane.flowsOn(4, 7)).isZero();
             assertSlowWalksAreFarApart();
+        }
+    }
+
+    @Test
+    void a_drain_does_not_wait_for_stray_packets_in_direct_server_return() {
+        try (KernelDataplane dataplane = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of())) {
+            dataplane.apply(new Write.PutTarget(7, TARGET));
+            var dsr = new EarlierFlow.Translation(FlowAbi.MODE_DSR, FlowAbi.SOURCE_NONE, 0, 0, 0);
+            AdoptedFlows.put(
+                    pins.resolve(AbiCheck.hash()),
+                    List.of(
+                            halfOpen(40001, Protocol.TCP, FlowState.PICKED_UP, dsr),
+                            halfOpen(40002, Protocol.TCP, FlowState.PICKED_UP_FIN, dsr),
+                            halfOpen(40003, Protocol.TCP, FlowState.SYN_SENT, dsr),
+                            halfOpen(40004, Protocol.TCP, FlowState.PICKED_UP, EarlierFlow.Translation.NONE)));
+
+            assertThat(dataplane.flowsOn(3, 7)).isEqualTo(2);
+            assertThat(dataplane.flowsOn(7))
+                    .as("the flows that use the target's index")
+                    .isEqualTo(4);
         }
     }
 
@@ -70,15 +93,16 @@ class HalfOpenTargetsTest {
         }
     }
 
-    /** Returns a UDP flow that has seen no reply yet and belongs to the proxy with number 3. */
-    private static EarlierFlow unanswered() {
-        EarlierFlow flow = AdoptedFlows.flow("192.0.2.1", 40000, TARGET, 7, 0);
+    /** Returns a flow that has seen no reply yet and belongs to the proxy with number 3. */
+    private static EarlierFlow halfOpen(
+            int clientPort, Protocol protocol, FlowState state, EarlierFlow.Translation translation) {
+        EarlierFlow flow = AdoptedFlows.flow("192.0.2.1", clientPort, TARGET, 7, 0);
         return new EarlierFlow(
                 flow.client(),
                 flow.vip(),
                 flow.target(),
-                Protocol.UDP.number(),
-                FlowState.UDP_NEW,
+                protocol.number(),
+                state,
                 0,
                 0,
                 3,
@@ -88,6 +112,6 @@ class HalfOpenTargetsTest {
                 0,
                 0,
                 EarlierFlow.UNCOUNTED,
-                EarlierFlow.Translation.NONE);
+                translation);
     }
 }

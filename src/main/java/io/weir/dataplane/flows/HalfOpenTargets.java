@@ -1,6 +1,8 @@
 package io.weir.dataplane.flows;
 
 import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.FlowState;
+import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.maps.Counters;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.stats.DataPathCounts.Place;
@@ -68,12 +70,21 @@ public final class HalfOpenTargets {
     private Map<Place, Long> read() {
         Map<Place, Long> found = new HashMap<>();
         FlowTable.walkRecords(table, stored -> {
-            if (stored.state().isHalfOpen()) {
+            if (stored.state().isHalfOpen() && !isUnconfirmedDsrAdoption(stored)) {
                 int target = stored.getInt(FlowAbi.Flow.TARGET);
                 found.merge(new Place(stored.proxy(), target), 1L, Long::sum);
             }
             return true;
         });
         return found;
+    }
+
+    /**
+     * Whether the record stems from a stray packet in direct server return, such as a client's RST after a failover.
+     * Such a record stays for hours, so a drain must not wait for it. A live connection is confirmed by a later packet.
+     */
+    private static boolean isUnconfirmedDsrAdoption(StoredFlow stored) {
+        return (stored.state() == FlowState.PICKED_UP || stored.state() == FlowState.PICKED_UP_FIN)
+                && (stored.get(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) != 0;
     }
 }
