@@ -192,6 +192,19 @@ final class Node {
         return processes.stream().flatMap(process -> process.errors().stream()).toList();
     }
 
+    /** The stack traces of the node's process, which show where it hangs. Empty if the process has ended. */
+    List<String> threadDump() {
+        if (processes.isEmpty() || !processes.getLast().isAlive()) {
+            return List.of();
+        }
+        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+        // Unlike Thread.print, this command includes the virtual threads.
+        return Run.shell("timeout 30 %s %d Thread.dump_to_file -overwrite %s 2>&1 && cat %3$s || true"
+                        .formatted(jcmd, processes.getLast().pid(), file("threads.txt")))
+                .lines()
+                .toList();
+    }
+
     JsonNode get(String path) {
         return call("GET", path, Map.of());
     }

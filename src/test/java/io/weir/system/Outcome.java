@@ -45,6 +45,7 @@ record Outcome(
                 node.get("connections").path("connections").forEach(flow -> lines.add(node + " " + flow));
             } catch (RuntimeException down) {
                 lines.add(node + " does not answer: " + down);
+                node.threadDump().forEach(line -> lines.add(node + " " + line));
             }
         }
         site.history.connections().forEach(connection -> lines.add(connection.toString()));
