@@ -55,10 +55,10 @@ class DirectReturnChoiceTest {
         assertThat(servers(open(office.client, IN_RANGE, 30))).containsOnly("near", "neighbour");
         assertThat(servers(open(office.far, IN_RANGE, 30))).containsOnly("neighbour");
         assertThat(servers(open(office.client, PERSISTENT, 30))).hasSize(1);
-        assertThat(office.weir.pinnedVerdict("source_limited")).isZero();
+        assertThat(office.weir.verdict("source_limited")).isZero();
 
         office.client.run("for i in $(seq 100); do echo | socat -u - UDP:192.0.2.80:8085; done");
-        assertThat(office.weir.pinnedVerdict("source_limited")).isPositive();
+        assertThat(office.weir.verdict("source_limited")).isPositive();
     }
 
     @Test

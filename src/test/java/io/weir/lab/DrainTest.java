@@ -139,7 +139,7 @@ class DrainTest {
     void draining_the_only_target_stops_new_connections_and_reports_the_reason() throws Exception {
         ControlSite control = shared.withNewService(1, "", "");
         Console console = control.console();
-        long before = control.weir().pinnedVerdict("no_target");
+        long before = control.weir().verdict("no_target");
         try (Conversation established = control.open()) {
             established.ask();
             console.post("drains", "{\"target\":\"" + control.target(1) + "\"}");

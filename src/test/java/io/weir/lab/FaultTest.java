@@ -137,7 +137,7 @@ class FaultTest {
                 answered += conversation.ask().equals("web1") ? 1 : 0;
             }
 
-            long counted = weir.pinnedVerdict("table_full");
+            long counted = weir.verdict("table_full");
             assertThat(counted).isPositive();
             for (Conversation conversation : inside) {
                 assertThat(conversation.ask()).isEqualTo("web1");

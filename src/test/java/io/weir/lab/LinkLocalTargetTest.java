@@ -55,8 +55,8 @@ class LinkLocalTargetTest {
                 .containsExactly(Map.entry(Site.name(1), MANY));
         assertThat(Crowd.ask(MANY, () -> Conversation.udp(site.client(), Site.VIP_V6, Site.PORT)))
                 .containsExactly(Map.entry(Site.name(1), MANY));
-        assertThat(weir.pinnedVerdict("link_local")).isPositive();
-        assertThat(weir.pinnedVerdict("link_unreachable")).isZero();
+        assertThat(weir.verdict("link_local")).isPositive();
+        assertThat(weir.verdict("link_unreachable")).isZero();
         Proof.say("%s: %d TCP connections and UDP sockets to %s%%%s", mode, MANY, ADDRESS, zone);
     }
 }

@@ -57,7 +57,7 @@ class ManualFirewallTest {
     void the_documented_firewall_rules_block_direct_connections_to_backends_but_not_listener_traffic(XdpMode mode)
             throws Exception {
         weir.runOrReconfigure(weir.text(site.desired(Settings.DEFAULT.withXdpMode(mode), 100)));
-        assertThat(weir.pinnedMode("front")).isEqualToIgnoringCase(mode.name());
+        assertThat(weir.attachedAs("front")).isEqualToIgnoringCase(mode.name());
         site.client().run("ip route flush cache"); // deletes the path MTU that an earlier case has learned
 
         try (Conversation tcp = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT);

@@ -129,7 +129,7 @@ class PathMtuTest {
     static void switchTo(XdpMode mode) {
         links.forEach(Link::withoutOffloads);
         weir.runOrReconfigure(weir.text(desired(mode)));
-        assertThat(weir.pinnedMode("left")).isEqualToIgnoringCase(mode.name());
+        assertThat(weir.attachedAs("left")).isEqualToIgnoringCase(mode.name());
         if (mode == XdpMode.TC) {
             links.forEach(Link::withOffloads);
         }

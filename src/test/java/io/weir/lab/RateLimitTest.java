@@ -54,7 +54,7 @@ class RateLimitTest {
             assertThat(established.ask()).isEqualTo("web1");
             for (String whose : new String[] {"source", "backend"}) {
                 String reason = whose.equals("source") ? "source_limited" : "target_limited";
-                long dropped = control.weir().pinnedVerdict(reason);
+                long dropped = control.weir().verdict(reason);
                 long begun = System.nanoTime();
                 control.console().post("rate-limits/" + whose, "{\"requests-per-sec\":1,\"burst\":" + BURST + "}");
 
@@ -64,7 +64,7 @@ class RateLimitTest {
                 for (int i = 0; i < BURST; i++) {
                     assertThat(established.ask()).isEqualTo("web1");
                 }
-                assertThat(control.weir().pinnedVerdict(reason) - dropped).isGreaterThanOrEqualTo(COMING - answered);
+                assertThat(control.weir().verdict(reason) - dropped).isGreaterThanOrEqualTo(COMING - answered);
 
                 control.console().delete("rate-limits");
                 assertThat(control.ask(COMING)).isEqualTo(Map.of("web1", COMING));

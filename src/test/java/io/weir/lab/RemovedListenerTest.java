@@ -64,7 +64,7 @@ class RemovedListenerTest {
                     .isEqualTo("no listener is left; it is detached when its connections have ended");
         }
         Await.until("the interface is detached", () -> front().isEmpty());
-        assertThat(weir.pinnedMode("front")).isEmpty();
+        assertThat(weir.attachedAs("front")).isEmpty();
     }
 
     @Test

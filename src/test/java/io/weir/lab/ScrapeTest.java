@@ -117,7 +117,7 @@ class ScrapeTest {
                     .isGreaterThan(40 * opened(after, server));
             assertThat(after.value("lb_backend_health", of("web", server))).isEqualTo(1);
         }
-        assertThat(after.value("lb_xdp_mode", "interface", "front", "mode", weir.pinnedMode("front")))
+        assertThat(after.value("lb_xdp_mode", "interface", "front", "mode", weir.attachedAs("front")))
                 .isEqualTo(1);
         assertThat(after.value("lb_table_capacity", "table", "flows")).isEqualTo(200_000);
 

@@ -75,7 +75,7 @@ class ShapesTest {
                 return first;
             }
         });
-        assertThat(weir.pinnedVerdict("fragment_unknown")).isZero();
+        assertThat(weir.verdict("fragment_unknown")).isZero();
         Proof.say("%s %s: %d datagrams of 8 KB in fragments, and their answers, through %s", shape, mode, 2 * FEW, vip);
     }
 

@@ -97,7 +97,7 @@ class SharedHostTest {
     }
 
     private static void renameAndRestore(Site site, Weir weir, XdpMode mode) throws IOException {
-        assertThat(weir.pinnedMode("front")).isEqualToIgnoringCase(mode.name());
+        assertThat(weir.attachedAs("front")).isEqualToIgnoringCase(mode.name());
         assertThat(ask(site.client(), Site.VIP_V4)).as("before, in %s", mode).isEqualTo("web1");
 
         site.balancer().run("ip link set front name away");

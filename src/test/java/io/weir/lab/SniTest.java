@@ -60,7 +60,7 @@ class SniTest {
         int firstPort = 25_000 + 10_000 * mode.ordinal();
         sni.client.run("sysctl -qw net.ipv4.ip_local_port_range='%d %d'".formatted(firstPort, firstPort + 9_999));
         sni.switchTo(mode);
-        assertThat(sni.weir.pinnedMode("front")).isEqualToIgnoringCase(mode.name());
+        assertThat(sni.weir.attachedAs("front")).isEqualToIgnoringCase(mode.name());
     }
 
     @AfterAll

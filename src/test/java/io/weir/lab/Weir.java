@@ -83,8 +83,8 @@ final class Weir {
         }
     }
 
-    /** Like {@link #attachedAs}, but reads the pinned links without starting a process. */
-    String pinnedMode(String device) {
+    /** How the data path is attached to an interface: native, generic or tc. Empty if it is not attached. */
+    String attachedAs(String device) {
         return directly(PinnedNode::status).interfaces().stream()
                 .filter(attached -> attached.name().equals(device))
                 .map(StatusView.InterfaceView::mode)
@@ -113,34 +113,13 @@ final class Weir {
         }
     }
 
-    /** How the data path is attached to an interface: native, generic or tc. */
-    String attachedAs(String device) {
-        for (JsonNode at : status().path("interfaces")) {
-            if (at.path("name").asText().equals(device)) {
-                return at.path("mode").asText();
-            }
-        }
-        return "";
-    }
-
-    /** Returns the data path's packet counter for a reason code, such as "table_full". */
-    long verdict(String reason) {
-        long packets = 0;
-        for (JsonNode verdict : status().path("verdicts")) {
-            packets += verdict.path("reason").asText().equals(reason)
-                    ? verdict.path("packets").asLong()
-                    : 0;
-        }
-        return packets;
-    }
-
     /** Runs a weir command inside the test's JVM, which saves starting a process. See {@link DirectCommands}. */
     <T> T directly(Function<PinnedNode, T> command) {
         return DirectCommands.run(Path.of("/run/netns", host.namespace()), pins, command);
     }
 
-    /** Like {@link #verdict}, but reads the pinned maps without starting a process. */
-    long pinnedVerdict(String reason) {
+    /** Returns the data path's packet counter for a reason code, such as "table_full". */
+    long verdict(String reason) {
         return directly(PinnedNode::status).verdicts().stream()
                 .filter(verdict -> verdict.reason().equals(reason))
                 .mapToLong(StatusView.VerdictView::packets)
