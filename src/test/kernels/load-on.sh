@@ -39,9 +39,9 @@ choose_architecture() {
         ARCHITECTURE=$(dpkg --print-architecture)
     fi
     case $ARCHITECTURE in
-        amd64)
+        amd64) # with ERMS and FSRM, the kernel copies memory byte by byte, which the emulator does slowly
             TRIPLET=x86_64-linux-gnu CONSOLE=ttyS0 PACKAGE=qemu-system-x86
-            MACHINE=(qemu-system-x86_64 -cpu max)
+            MACHINE=(qemu-system-x86_64 -cpu "max,erms=off,fsrm=off")
             ;;
         arm64) # pointer authentication with the standard algorithm would take most of the emulator's time
             TRIPLET=aarch64-linux-gnu CONSOLE=ttyAMA0 PACKAGE=qemu-system-arm
