@@ -173,10 +173,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    /**
-     * Returns the revision that a rollback restores by default. Throws if the last change was an automatic rollback,
-     * because the previous revision is then the one that was just rejected.
-     */
+    /** Returns the default revision of a rollback. Throws if an automatic rollback has just rejected it. */
     private Header previous() {
         List<Header> chain = view.history().chain();
         if (!chain.isEmpty()
