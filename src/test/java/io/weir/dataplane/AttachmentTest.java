@@ -3,6 +3,7 @@ package io.weir.dataplane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.host.HostLinks;
 import io.weir.dataplane.host.LinkName;
@@ -27,6 +28,7 @@ import io.weir.testing.Namespaces;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -59,8 +61,8 @@ class AttachmentTest {
     void load() throws Exception {
         namespaces.make("lb");
         namespaces.make("peer");
-        dataplane = inside(() ->
-                KernelDataplaneFixture.open(Settings.DEFAULT.withPinPath(pins).withMaxConnections(1000)));
+        dataplane = inside(() -> KernelDataplane.open(
+                Settings.DEFAULT.withPinPath(pins).withMaxConnections(1000), ObjectFiles.shipped(), Set.of()));
     }
 
     @BeforeEach

@@ -3,8 +3,8 @@ package io.weir.dataplane;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.AbiCheck;
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.attach.Detach;
+import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.AdoptedFlows;
 import io.weir.dataplane.upgrade.EarlierFlow;
 import io.weir.engine.image.Image;
@@ -49,12 +49,12 @@ class FlowEventsTest {
     @Test
     void every_event_is_read_or_counted_as_lost_after_an_overflow() {
         Settings settings = Settings.DEFAULT.withPinPath(pins).withMaxConnections(FLOWS);
-        try (KernelDataplane before = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of())) {
+        try (KernelDataplane before = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
             before.apply(new Write.PutParameters(new Image.Parameters(Settings.Timeouts.DEFAULT, true, false, 0)));
             before.apply(new Write.PutTarget(1, TARGET));
         }
         install();
-        try (KernelDataplane dataplane = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of())) {
+        try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
             long until = System.nanoTime() + DEADLINE.toNanos();
             while (dataplane.counters().expiry().expired() < FLOWS) {
                 assertThat(System.nanoTime()).as("expiry ends all flows").isLessThan(until);

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.attach.TcHook;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.LoadedObjects;
+import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.LoadedPrograms;
 import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.image.Image;
@@ -37,9 +37,8 @@ import org.junit.jupiter.api.Test;
 @LabTest
 class ForeignThingsTest {
 
-    private static final LoadedPrograms.How FILTERS =
-            new LoadedPrograms.How(ObjectFiles.shipped(), TcHook.Kind.FILTER, Set.of(), Takeover.Steps.UNWATCHED);
-
+    private final LoadedPrograms.How filters =
+            new LoadedPrograms.How(StubPrograms.files(), TcHook.Kind.FILTER, Set.of(), Takeover.Steps.UNWATCHED);
     private final Namespaces namespaces = new Namespaces("fo");
     private final Path pins =
             Path.of("/sys/fs/bpf/weirtest-fo-" + ProcessHandle.current().pid());
@@ -81,7 +80,7 @@ class ForeignThingsTest {
         Path foreign = links.resolve("theirs");
         Path directory = links.resolve("more");
         inside(() -> {
-            try (KernelDataplane dataplane = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of())) {
+            try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
                 assertThat(dataplane.read().hooks()).isEmpty();
             }
             try (BpfMap map = BpfMap.open(pins.resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS))) {
@@ -103,7 +102,7 @@ class ForeignThingsTest {
     private void attachFilters() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
-            try (KernelDataplane dataplane = KernelDataplane.open(settings, FILTERS)) {
+            try (KernelDataplane dataplane = KernelDataplane.open(settings, filters)) {
                 dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.TC)));
             }
             return Files.exists(pins);
@@ -113,7 +112,7 @@ class ForeignThingsTest {
     private void addForeignFilter() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
-            try (BpfObjects foreign = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1000), Map.of())) {
+            try (BpfObjects foreign = LoadedObjects.load(StubPrograms.files(), new Sizes(1000), Map.of())) {
                 new TcFilter(index, TcDirection.EGRESS, 7, 1).attach(foreign.program(BpfObjects.EGRESS));
             }
             return index;

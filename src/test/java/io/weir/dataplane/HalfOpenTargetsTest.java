@@ -6,11 +6,11 @@ import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.flows.HalfOpenTargets;
 import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.maps.Counters;
+import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.AdoptedFlows;
 import io.weir.dataplane.upgrade.EarlierFlow;
 import io.weir.engine.image.Write;
@@ -45,7 +45,7 @@ class HalfOpenTargetsTest {
 
     @Test
     void half_open_flow_is_counted_for_its_target_and_proxy() {
-        try (KernelDataplane dataplane = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of())) {
+        try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
             dataplane.apply(new Write.PutTarget(7, TARGET));
             AdoptedFlows.put(
                     pins.resolve(AbiCheck.hash()),
@@ -60,7 +60,7 @@ class HalfOpenTargetsTest {
 
     @Test
     void a_drain_does_not_wait_for_stray_packets_in_direct_server_return() {
-        try (KernelDataplane dataplane = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of())) {
+        try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
             dataplane.apply(new Write.PutTarget(7, TARGET));
             var dsr = new EarlierFlow.Translation(FlowAbi.MODE_DSR, FlowAbi.SOURCE_NONE, 0, 0, 0);
             AdoptedFlows.put(

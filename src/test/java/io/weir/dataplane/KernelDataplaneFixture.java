@@ -1,7 +1,7 @@
 package io.weir.dataplane;
 
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.attach.Detach;
+import io.weir.dataplane.maps.StubPrograms;
 import io.weir.engine.image.AccessList;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.ServiceOptions;
@@ -92,7 +92,7 @@ abstract class KernelDataplaneFixture {
     }
 
     static KernelDataplane open(Settings settings) {
-        return KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of());
+        return KernelDataplane.open(settings, StubPrograms.files(), Set.of());
     }
 
     <T> T inside(Callable<T> work) throws Exception {

@@ -6,10 +6,10 @@ import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.flows.ShadowTable;
+import io.weir.dataplane.maps.StubPrograms;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.flow.FlowCopies;
@@ -214,7 +214,7 @@ class PeerFlowsTest {
         }
 
         Settings alone = Settings.DEFAULT.withPinPath(pins).withMaxConnections(100);
-        try (KernelDataplane _ = KernelDataplane.open(alone, ObjectFiles.shipped(), Set.of())) {
+        try (KernelDataplane _ = KernelDataplane.open(alone, StubPrograms.files(), Set.of())) {
             assertThat(shadows()).as("without a cluster").isZero();
         }
         try (KernelDataplane again = open(100);
@@ -229,7 +229,7 @@ class PeerFlowsTest {
                 .withPinPath(pins)
                 .withMaxConnections(connections)
                 .withControl(control());
-        KernelDataplane dataplane = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of());
+        KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of());
         dataplane.apply(new Write.PutTarget(1, target(0)));
         dataplane.apply(new Write.PutTarget(2, target(1)));
         return dataplane;

@@ -2,9 +2,9 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.host.PinDirectory;
+import io.weir.dataplane.maps.StubPrograms;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.linux.NetworkNamespace;
@@ -53,7 +53,7 @@ class PinPathTest {
     void a_data_path_can_be_attached_through_a_symlink_and_detached_by_its_real_path() throws Exception {
         Settings settings = Settings.DEFAULT.withPinPath(alias).withMaxConnections(1000);
         List<String> done = NetworkNamespace.run(namespaces.path("lb"), () -> {
-            try (KernelDataplane dataplane = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of())) {
+            try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
                 int index = NetworkInterfaces.index("front").orElseThrow();
                 dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.TC)));
             }
@@ -69,7 +69,7 @@ class PinPathTest {
             Settings settings = Settings.DEFAULT.withPinPath(mount).withMaxConnections(1000);
             List<String> done = NetworkNamespace.run(namespaces.path("lb"), () -> {
                 for (int process = 1; process <= 2; process++) {
-                    try (KernelDataplane dataplane = KernelDataplane.open(settings, ObjectFiles.shipped(), Set.of())) {
+                    try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
                         int index = NetworkInterfaces.index("front").orElseThrow();
                         dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.NATIVE)));
                         assertThat(dataplane.read().hooks()).containsOnlyKeys("front");

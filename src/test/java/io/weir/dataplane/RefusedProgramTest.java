@@ -10,6 +10,7 @@ import io.weir.dataplane.attach.ModeChoice;
 import io.weir.dataplane.attach.TcHook;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.LoadedObjects;
+import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.LoadedPrograms;
 import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.image.Dataplane.Attachment;
@@ -67,7 +68,7 @@ class RefusedProgramTest {
 
     @Test
     void explicit_xdp_mode_fails_with_the_verifier_error() throws Exception {
-        Map<String, byte[]> elf = new LinkedHashMap<>(ObjectFiles.shipped().elf());
+        Map<String, byte[]> elf = new LinkedHashMap<>(StubPrograms.files().elf());
         elf.put("weir_xdp", unchecked);
         var how = new LoadedPrograms.How(
                 new ObjectFiles(elf), TcHook.Kind.ofKernel(), Set.of(), Takeover.Steps.UNWATCHED);

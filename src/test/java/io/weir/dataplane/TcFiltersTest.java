@@ -6,6 +6,7 @@ import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.attach.TcHook;
 import io.weir.dataplane.host.PinDirectory;
+import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.LoadedPrograms;
 import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.image.Image;
@@ -31,9 +32,6 @@ import org.junit.jupiter.api.Test;
 @LabTest
 class TcFiltersTest {
 
-    private static final LoadedPrograms.How FILTERS =
-            new LoadedPrograms.How(ObjectFiles.shipped(), TcHook.Kind.FILTER, Set.of(), Takeover.Steps.UNWATCHED);
-
     private final Namespaces namespaces = new Namespaces("tf");
     private final Path pins =
             Path.of("/sys/fs/bpf/weirtest-tf-" + ProcessHandle.current().pid());
@@ -57,7 +55,7 @@ class TcFiltersTest {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             for (XdpMode mode : new XdpMode[] {XdpMode.TC, XdpMode.TC, XdpMode.NATIVE, XdpMode.TC}) {
-                try (KernelDataplane dataplane = KernelDataplane.open(settings, FILTERS)) {
+                try (KernelDataplane dataplane = open(StubPrograms.files())) {
                     dataplane.apply(new Write.Attach("front", new Image.Hook(index, mode)));
                     assertThat(dataplane.read().hooks()).containsOnly(Map.entry("front", new Image.Hook(index, mode)));
                 }
@@ -76,7 +74,7 @@ class TcFiltersTest {
         Supplier<Boolean> isSeen = () ->
                 !Run.shell("cluster-config/weir-ready " + pins + " || true").contains("no data path is attached");
         inside(() -> {
-            try (KernelDataplane dataplane = KernelDataplane.open(settings, FILTERS)) {
+            try (KernelDataplane dataplane = open(StubPrograms.files())) {
                 assertThat(isSeen.get()).isFalse();
                 for (String name : List.of("front", "back")) {
                     dataplane.apply(new Write.Attach(
@@ -90,7 +88,7 @@ class TcFiltersTest {
                         "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.TC)));
             }
             new PinDirectory(pins).markFilters(false); // simulates an older version, which created no marker
-            KernelDataplane.open(settings, FILTERS).close();
+            open(StubPrograms.files()).close();
             assertThat(isSeen.get()).isTrue();
             Detach.everythingUnder(pins, TcHook.Kind.FILTER);
             assertThat(pins).doesNotExist();
@@ -103,7 +101,7 @@ class TcFiltersTest {
         namespaces.in("lb", "tc qdisc add dev front clsact");
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
-            try (KernelDataplane dataplane = KernelDataplane.open(settings, FILTERS)) {
+            try (KernelDataplane dataplane = open(ObjectFiles.shipped())) {
                 dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.TC)));
             }
             assertThat(Detach.everythingUnder(pins, TcHook.Kind.FILTER)).isNotEmpty();
@@ -112,6 +110,11 @@ class TcFiltersTest {
         assertThat(namespaces.in("lb", "tc qdisc show dev front; tc filter show dev front ingress"))
                 .contains("clsact")
                 .doesNotContain("weir");
+    }
+
+    private KernelDataplane open(ObjectFiles files) {
+        return KernelDataplane.open(
+                settings, new LoadedPrograms.How(files, TcHook.Kind.FILTER, Set.of(), Takeover.Steps.UNWATCHED));
     }
 
     private <T> T inside(Callable<T> work) throws Exception {

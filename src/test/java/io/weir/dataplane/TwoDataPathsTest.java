@@ -3,12 +3,12 @@ package io.weir.dataplane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.attach.TcHook;
 import io.weir.dataplane.host.DataPathLocations;
 import io.weir.dataplane.host.HostRecord;
 import io.weir.dataplane.host.PinDirectory;
+import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.LoadedPrograms;
 import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.DataplaneException;
@@ -212,7 +212,7 @@ class TwoDataPathsTest {
     private KernelDataplane open(int number, TcHook.Kind kind) {
         Settings settings = Settings.DEFAULT.withPinPath(pins.get(number)).withMaxConnections(1000);
         return KernelDataplane.open(
-                settings, new LoadedPrograms.How(ObjectFiles.shipped(), kind, Set.of(), Takeover.Steps.UNWATCHED));
+                settings, new LoadedPrograms.How(StubPrograms.files(), kind, Set.of(), Takeover.Steps.UNWATCHED));
     }
 
     /** Whether the data path is attached to {@code front0} of {@code lb}. */

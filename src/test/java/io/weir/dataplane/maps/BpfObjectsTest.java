@@ -60,7 +60,7 @@ class BpfObjectsTest {
     @Test
     void a_second_load_reuses_only_the_maps_passed_to_it() {
         try (BpfMap flows = objects.map(MapShape.FLOWS).duplicate();
-                BpfObjects second = LoadedObjects.load(ObjectFiles.shipped(), SIZES, Map.of(MapShape.FLOWS, flows))) {
+                BpfObjects second = LoadedObjects.load(StubPrograms.files(), SIZES, Map.of(MapShape.FLOWS, flows))) {
             objects.startExpiry();
             second.startExpiry();
             assertThat(second.map(MapShape.FLOWS).info().id())
@@ -72,7 +72,7 @@ class BpfObjectsTest {
 
     @Test
     void two_loaded_programs_can_take_turns_restarting_the_running_expiry_timer() {
-        try (BpfObjects second = LoadedObjects.load(ObjectFiles.shipped(), SIZES, objects.maps())) {
+        try (BpfObjects second = LoadedObjects.load(StubPrograms.files(), SIZES, objects.maps())) {
             for (int i = 0; i < 1000; i++) {
                 objects.startExpiry();
                 second.startExpiry();

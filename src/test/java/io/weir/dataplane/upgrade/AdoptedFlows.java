@@ -45,7 +45,8 @@ public final class AdoptedFlows {
     /** Inserts flows into the flow table that is pinned in the directory {@code set}. */
     public static void put(Path set, List<EarlierFlow> flows) {
         Map<String, BpfMap> maps = MapSets.open(set);
-        try (BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1), maps);
+        ObjectFiles files = new ObjectFiles(Map.of("weir_order", ObjectFiles.read(ObjectFiles.SHIPPED, "weir_order")));
+        try (BpfObjects objects = LoadedObjects.load(files, new Sizes(1), maps);
                 FlowCommands commands = new FlowCommands(objects)) {
             FlowCommands.Batch<EarlierFlow> batch =
                     commands.batch((flow, order) -> flow.write(order, flow.state(), 0), (flow, result) -> {

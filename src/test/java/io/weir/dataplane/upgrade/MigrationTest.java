@@ -9,7 +9,6 @@ import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.Layout;
 import io.weir.dataplane.abi.MapShape;
-import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.flows.FlowCommands;
@@ -18,6 +17,7 @@ import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.LoadedObjects;
 import io.weir.dataplane.maps.SettingsTable;
+import io.weir.dataplane.maps.StubPrograms;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfObject;
 import io.weir.linux.bpf.Btf;
@@ -115,7 +115,7 @@ class MigrationTest {
 
     @Test
     void a_flow_table_that_the_new_version_reuses_is_not_copied() {
-        try (BpfObjects objects = LoadedObjects.load(ObjectFiles.shipped(), new Sizes(1), Map.of());
+        try (BpfObjects objects = LoadedObjects.load(StubPrograms.files(), new Sizes(1), Map.of());
                 FlowCommands commands = new FlowCommands(objects)) {
             long now = commands.now();
             Jiffies jiffies = Jiffies.at(now, System.nanoTime());

@@ -1,0 +1,37 @@
+package io.weir.dataplane.maps;
+
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.testing.Clang;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * BPF objects for tests in which no packet reaches the programs. The TC and XDP programs, which take the verifier
+ * seconds, are replaced by stubs that pass every packet. The maps and all other programs are the shipped ones.
+ */
+public final class StubPrograms {
+
+    /** Each stub uses a map, so that a leaked stub keeps that map alive. libbpf loads a "?" section only on request. */
+    private static final byte[] STUBS = Clang.object("""
+            #include <linux/pkt_cls.h>
+            #include "abi/diagnosis_maps.h"
+            #define STUB(section, name, verdict) \\
+                SEC(section) int name(void *context) { bpf_map_lookup_elem(&settings, &(__u32){ 0 }); return verdict; }
+            STUB("?tc", weir_ingress, TC_ACT_UNSPEC)
+            STUB("?tc", weir_egress, TC_ACT_UNSPEC)
+            STUB("?tc", weir_wait, TC_ACT_UNSPEC)
+            STUB("?tc", weir_explain, TC_ACT_UNSPEC)
+            STUB("?xdp.frags", weir_xdp, XDP_PASS)
+            STUB("?xdp.frags", weir_xdp_local, XDP_PASS)
+            STUB("?xdp", weir_xdp_generic, XDP_PASS)
+            """);
+
+    private StubPrograms() {}
+
+    public static ObjectFiles files() {
+        Map<String, byte[]> elf = new LinkedHashMap<>(ObjectFiles.shipped().elf());
+        elf.put("weir_tc", STUBS);
+        elf.put("weir_xdp", STUBS);
+        return new ObjectFiles(elf);
+    }
+}
