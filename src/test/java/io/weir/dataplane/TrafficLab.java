@@ -81,9 +81,13 @@ final class TrafficLab {
         namespaces.close();
     }
 
-    /** Opens a data path with one proxy and one target, and attaches it to the interfaces "front" and "back". */
+    /** Opens a data path and configures it. */
     KernelDataplane open(XdpMode mode, String vip, String target) {
-        KernelDataplane dataplane = reopen(settings);
+        return configure(reopen(settings), mode, vip, target);
+    }
+
+    /** Adds one proxy and one target to a data path, and attaches it to the interfaces "front" and "back". */
+    static KernelDataplane configure(KernelDataplane dataplane, XdpMode mode, String vip, String target) {
         IpAddress.Family family = IpAddress.parse(vip).family();
         Image.Slice slice = new Image.Slice(8, 2);
         dataplane.apply(new Write.PutParameters(new Image.Parameters(SHORT, true, true, 0)));
@@ -102,15 +106,33 @@ final class TrafficLab {
         return dataplane;
     }
 
+    /**
+     * Undoes {@link #configure}, and forgets the resolved neighbours. The counters of the proxy and the target start at
+     * zero when they are added again.
+     */
+    void reset(KernelDataplane dataplane) throws Exception {
+        inside("lb", () -> {
+            Image image = dataplane.read();
+            image.hooks().keySet().forEach(name -> dataplane.apply(new Write.Detach(name)));
+            image.services().keySet().forEach(key -> dataplane.apply(new Write.RemoveService(key)));
+            image.targets().forEach((index, target) -> dataplane.apply(new Write.RemoveTarget(index, target)));
+            return null;
+        });
+        namespaces.in("lb", "ip neighbour flush all");
+    }
+
     /** Opens the data path as a restarted node does. */
     static KernelDataplane reopen(Settings settings) {
         return reopen(settings, Takeover.Steps.UNWATCHED);
     }
 
     static KernelDataplane reopen(Settings settings, Takeover.Steps steps) {
+        return reopen(settings, ObjectFiles.shipped(), steps);
+    }
+
+    static KernelDataplane reopen(Settings settings, ObjectFiles files, Takeover.Steps steps) {
         return KernelDataplane.open(
-                settings,
-                new LoadedPrograms.How(ObjectFiles.shipped(), TcHook.Kind.ofKernel(), Set.of("front"), steps));
+                settings, new LoadedPrograms.How(files, TcHook.Kind.ofKernel(), Set.of("front"), steps));
     }
 
     ServerSocket listen(String target) throws Exception {

@@ -11,7 +11,6 @@ import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
-import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
 import io.weir.model.Subscription;
 import io.weir.node.operations.TrackedConnections;
@@ -38,22 +37,42 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Connections between real TCP stacks through the data path. */
+/** Connections between real TCP stacks through the data path. All tests share one loaded data path. */
 @LabTest
 class TrafficTest {
 
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 
-    private final TrafficLab lab = new TrafficLab("tr");
-    private final Settings settings = lab.settings();
+    private static TrafficLab lab;
+    private static KernelDataplane dataplane;
+
+    @BeforeAll
+    static void load() throws Exception {
+        lab = new TrafficLab("tr");
+        dataplane = lab.inside("lb", () -> TrafficLab.reopen(lab.settings()));
+    }
 
     @AfterEach
-    void cleanUp() throws Exception {
+    void reset() throws Exception {
+        TrafficLab.await(() -> ConfirmedFlows.of(dataplane).isEmpty());
+        lab.reset(dataplane);
+        try (EventSource events = dataplane.events()) {
+            events.read(_ -> {}, 1000);
+        }
+    }
+
+    @AfterAll
+    static void cleanUp() throws Exception {
+        if (dataplane != null) {
+            dataplane.close();
+        }
         lab.takeDown();
     }
 
@@ -67,15 +86,16 @@ class TrafficTest {
     })
     void connections_appear_in_flows_counters_and_events_until_they_close_or_are_deleted(
             XdpMode mode, String vip, String target) throws Exception {
-        try (KernelDataplane dataplane = lab.inside("lb", () -> lab.open(mode, vip, target));
-                ServerSocket server = lab.listen(target)) {
-            assertFirstConnectionIsTrackedUntilItCloses(dataplane, server, vip, target);
-            assertDeletedConnectionsAreNoLongerCountedOrListed(dataplane, server, vip, target);
+        lab.inside("lb", () -> TrafficLab.configure(dataplane, mode, vip, target));
+        try (ServerSocket server = lab.listen(target)) {
+            assertFirstConnectionIsTrackedUntilItCloses(server, vip, target);
+            assertDeletedConnectionsAreNoLongerCountedOrListed(server, vip, target);
         }
     }
 
-    private void assertFirstConnectionIsTrackedUntilItCloses(
-            KernelDataplane dataplane, ServerSocket server, String vip, String target) throws Exception {
+    private void assertFirstConnectionIsTrackedUntilItCloses(ServerSocket server, String vip, String target)
+            throws Exception {
+        long deleted = dataplane.counters().expiry().flows(); // the records of deleted flows stay in the table
         try (FlowStream stream = new FlowStream(dataplane.events(), names(target), event -> {})) {
             try (TrafficLab.Conversation conversation = lab.new Conversation(server, vip)) {
                 conversation.exchange(42);
@@ -95,7 +115,8 @@ class TrafficTest {
                 assertThat(counts.packetsToTarget()).isGreaterThanOrEqualTo(3);
                 assertThat(dataplane.counters().connections())
                         .isEqualTo(Map.of(new DataPathCounts.Place(1, 1), new DataPathCounts.Connections(1, 1)));
-                assertThat(dataplane.counters().tables().get("flows")).isEqualTo(new DataPathCounts.Table(2, 2000));
+                assertThat(dataplane.counters().tables().get("flows"))
+                        .isEqualTo(new DataPathCounts.Table(2 * deleted + 2, 2000));
             }
             TrafficLab.await(() ->
                     dataplane.flowsOn(1) == 0 && ConfirmedFlows.of(dataplane).isEmpty());
@@ -115,8 +136,8 @@ class TrafficTest {
         }
     }
 
-    private void assertDeletedConnectionsAreNoLongerCountedOrListed(
-            KernelDataplane dataplane, ServerSocket server, String vip, String target) throws Exception {
+    private void assertDeletedConnectionsAreNoLongerCountedOrListed(ServerSocket server, String vip, String target)
+            throws Exception {
         try (EventSource events = dataplane.events();
                 TrafficLab.Conversation ended = lab.new Conversation(server, vip);
                 TrafficLab.Conversation kept = lab.new Conversation(server, vip)) {
@@ -155,67 +176,15 @@ class TrafficTest {
         return ends;
     }
 
-    /**
-     * The data path ignores packets to addresses that are missing from its VIP filter. After a restart, the filter must
-     * therefore still contain the VIP of every open connection, even if the VIP's listener was removed.
-     *
-     * <p>The test first adds a wildcard listener, which clears the filter. The restart must then rebuild the filter, as
-     * it must after an upgrade from the first release.
-     */
-    @Test
-    void connection_of_a_removed_listener_survives_a_restart() throws Exception {
-        Image.ServiceKey anywhere = new Image.ServiceKey(Optional.empty(), 2, 80, 0, Protocol.TCP);
-        KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET));
-        try (ServerSocket server = lab.listen(TrafficLab.TARGET);
-                TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
-            try (first) {
-                first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
-                first.apply(new Write.RemoveService(anywhere));
-                first.apply(new Write.RemoveService(
-                        new Image.ServiceKey(Optional.of(IpAddress.parse(TrafficLab.VIP)), 0, 80, 0, Protocol.TCP)));
-                conversation.exchange(1);
-            }
-            try (KernelDataplane _ = lab.inside("lb", () -> TrafficLab.reopen(settings))) {
-                conversation.exchange(2);
-            }
-        }
-    }
-
-    @Test
-    void connection_survives_restarts_that_resize_the_table() throws Exception {
-        try (ServerSocket server = lab.listen("10.0.2.2")) {
-            KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.NATIVE, "10.0.1.1", "10.0.2.2"));
-            try (TrafficLab.Conversation conversation = lab.new Conversation(server, "10.0.1.1")) {
-                conversation.exchange(1);
-                first.close();
-                conversation.exchange(2);
-                try (KernelDataplane second =
-                        lab.inside("lb", () -> TrafficLab.reopen(settings.withMaxConnections(3000)))) {
-                    conversation.exchange(3);
-                    assertThat(ConfirmedFlows.of(second)).hasSize(1);
-                    assertThat(second.flowsOn(1)).isEqualTo(1);
-                }
-                try (KernelDataplane third =
-                        lab.inside("lb", () -> TrafficLab.reopen(settings.withMaxConnections(20_000)))) {
-                    conversation.exchange(4);
-                    conversation.hangUp();
-                    // The flows were copied to the resized table. When a copied flow expires, the flow counters must
-                    // decrease exactly once.
-                    TrafficLab.await(() -> ConfirmedFlows.of(third).isEmpty() && third.flowsOn(1) == 0);
-                    assertThat(third.counters().expiry().flows()).isZero();
-                }
-            }
-        }
-    }
-
     @Test
     void connection_survives_changes_of_the_xdp_mode() throws Exception {
+        lab.inside("lb", () -> TrafficLab.configure(dataplane, XdpMode.GENERIC, "10.0.1.1", "10.0.2.2"));
         try (ServerSocket server = lab.listen("10.0.2.2");
-                KernelDataplane dataplane = lab.inside("lb", () -> lab.open(XdpMode.GENERIC, "10.0.1.1", "10.0.2.2"));
                 TrafficLab.Conversation conversation = lab.new Conversation(server, "10.0.1.1")) {
             AtomicBoolean over = new AtomicBoolean();
             // A gap between the two modes would let a packet reach the host's TCP stack, which would send a RST.
             CompletableFuture<Integer> talk = CompletableFuture.supplyAsync(() -> exchangeUntil(over, conversation));
+            TrafficLab.await(() -> dataplane.counters().target(1).packetsToTarget() > 10);
             int front = lab.inside("lb", () -> NetworkInterfaces.index("front").orElseThrow());
             for (int change = 0; change < 10; change++) {
                 XdpMode mode = change % 2 == 0 ? XdpMode.NATIVE : XdpMode.GENERIC;

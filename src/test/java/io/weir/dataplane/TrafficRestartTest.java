@@ -1,0 +1,81 @@
+package io.weir.dataplane;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.engine.image.Image;
+import io.weir.engine.image.Write;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import io.weir.model.Settings;
+import io.weir.model.Settings.XdpMode;
+import io.weir.testing.LabTest;
+import java.net.ServerSocket;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests that connections between real TCP stacks survive restarts. */
+@LabTest
+class TrafficRestartTest {
+
+    private final TrafficLab lab = new TrafficLab("ts");
+    private final Settings settings = lab.settings();
+
+    @AfterEach
+    void cleanUp() throws Exception {
+        lab.takeDown();
+    }
+
+    /**
+     * The data path ignores packets to addresses that are missing from its VIP filter. After a restart, the filter must
+     * therefore still contain the VIP of every open connection, even if the VIP's listener was removed.
+     *
+     * <p>The test first adds a wildcard listener, which clears the filter. The restart must then rebuild the filter, as
+     * it must after an upgrade from the first release.
+     */
+    @Test
+    void connection_of_a_removed_listener_survives_a_restart() throws Exception {
+        Image.ServiceKey anywhere = new Image.ServiceKey(Optional.empty(), 2, 80, 0, Protocol.TCP);
+        KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET));
+        try (ServerSocket server = lab.listen(TrafficLab.TARGET);
+                TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
+            try (first) {
+                first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
+                first.apply(new Write.RemoveService(anywhere));
+                first.apply(new Write.RemoveService(
+                        new Image.ServiceKey(Optional.of(IpAddress.parse(TrafficLab.VIP)), 0, 80, 0, Protocol.TCP)));
+                conversation.exchange(1);
+            }
+            try (KernelDataplane _ = lab.inside("lb", () -> TrafficLab.reopen(settings))) {
+                conversation.exchange(2);
+            }
+        }
+    }
+
+    @Test
+    void connection_survives_restarts_that_resize_the_table() throws Exception {
+        try (ServerSocket server = lab.listen("10.0.2.2")) {
+            KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.NATIVE, "10.0.1.1", "10.0.2.2"));
+            try (TrafficLab.Conversation conversation = lab.new Conversation(server, "10.0.1.1")) {
+                conversation.exchange(1);
+                first.close();
+                conversation.exchange(2);
+                try (KernelDataplane second =
+                        lab.inside("lb", () -> TrafficLab.reopen(settings.withMaxConnections(3000)))) {
+                    conversation.exchange(3);
+                    assertThat(ConfirmedFlows.of(second)).hasSize(1);
+                    assertThat(second.flowsOn(1)).isEqualTo(1);
+                }
+                try (KernelDataplane third =
+                        lab.inside("lb", () -> TrafficLab.reopen(settings.withMaxConnections(20_000)))) {
+                    conversation.exchange(4);
+                    conversation.hangUp();
+                    // The flows were copied to the resized table. When a copied flow expires, the flow counters must
+                    // decrease exactly once.
+                    TrafficLab.await(() -> ConfirmedFlows.of(third).isEmpty() && third.flowsOn(1) == 0);
+                    assertThat(third.counters().expiry().flows()).isZero();
+                }
+            }
+        }
+    }
+}
