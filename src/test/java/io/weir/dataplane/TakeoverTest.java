@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.ObjectFiles;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.flows.FlowTable;
@@ -13,7 +14,9 @@ import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.SettingsTable;
+import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.Takeover.Step;
+import io.weir.dataplane.upgrade.Takeover.Steps;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.KernelException;
 import io.weir.linux.bpf.BpfLink;
@@ -254,7 +257,7 @@ class TakeoverTest {
                 conversations.add(lab.new Conversation(server, TrafficLab.VIP));
             }
             Settings less = lab.settings().withMaxConnections(2);
-            assertThatThrownBy(() -> lab.inside("lb", () -> TrafficLab.reopen(less)))
+            assertThatThrownBy(() -> lab.inside("lb", () -> TrafficLab.reopen(less, StubPrograms.files(), Steps.UNWATCHED)))
                     .isInstanceOf(DataplaneException.class)
                     .hasMessage("3 flows are established, but :max-connections is 2: set it to 3 or more,"
                             + " or wait until enough have ended");
@@ -266,20 +269,18 @@ class TakeoverTest {
     @Test
     void terminated_flows_do_not_prevent_lowering_the_connection_limit() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            for (int i = 0; i < 3; i++) {
-                try (KernelDataplane dataplane = i == 0
-                        ? lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
-                        : lab.inside("lb", () -> TrafficLab.reopen(lab.settings()))) {
-                    if (i < 2) {
-                        try (TrafficLab.Conversation ended = lab.new Conversation(server, TrafficLab.VIP)) {
-                            ended.exchange(1);
-                            dataplane.end(ConfirmedFlows.of(dataplane));
-                        }
-                    } else {
-                        conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-                        assertThat(dataplane.counters().expiry().flows()).isEqualTo(3);
+            try (KernelDataplane dataplane =
+                    lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))) {
+                for (int i = 0; i < 2; i++) {
+                    try (TrafficLab.Conversation ended = lab.new Conversation(server, TrafficLab.VIP)) {
+                        ended.exchange(1);
+                        dataplane.end(ConfirmedFlows.of(dataplane));
                     }
                 }
+            }
+            try (KernelDataplane dataplane = lab.inside("lb", () -> TrafficLab.reopen(lab.settings()))) {
+                conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+                assertThat(dataplane.counters().expiry().flows()).isEqualTo(3);
             }
             restart(lab.settings().withMaxConnections(2), List.of());
         }
@@ -355,11 +356,13 @@ class TakeoverTest {
      */
     private boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
         int wanted = earlier.size();
+        // A process that crashes before step REPLACED attaches no program. If it did, the stubs would break forwarding.
+        ObjectFiles files = wanted < Step.REPLACED.ordinal() ? StubPrograms.files() : ObjectFiles.shipped();
         List<Step> steps = new ArrayList<>();
         try {
             lab.inside(
                             "lb",
-                            () -> TrafficLab.reopen(settings, step -> {
+                            () -> TrafficLab.reopen(settings, files, step -> {
                                 steps.add(step);
                                 if (steps.size() > wanted) {
                                     throw new Killed();
