@@ -41,6 +41,8 @@ final class DataPathArchitectureTest {
             List.of("FLOW_NONE", "FLOW_SYN_SENT", "FLOW_PICKED_UP", "FLOW_UDP_NEW", "FLOW_SHADOWED");
 
     private static final Pattern INCLUDE = Pattern.compile("#include \"(.+)\"");
+    private static final Pattern LEADING_INCLUDE =
+            Pattern.compile("\\A\\s*#ifndef \\w+\\n#define \\w+\\s+" + INCLUDE);
     private static final Pattern FUNCTION = Pattern.compile("(?m)^(?:static|__noinline) [^(]*\\b(\\w+)\\(");
     private static final Pattern CALL = Pattern.compile("(\\w+)\\(");
     /**
@@ -73,7 +75,11 @@ final class DataPathArchitectureTest {
                 .filter(file -> file.endsWith(".h") && !ONLY_AT_XDP.contains(file))
                 .toList();
         assertThat(headers).contains("balance.h", "hook/tc.h");
-        compile(headers, "-UHOOK_XDP");
+        // A header that another header includes before anything else is compiled alone as the start of that header.
+        List<String> leading = headers.stream()
+                .flatMap(header -> found(LEADING_INCLUDE, SOURCES.get(header)))
+                .toList();
+        compile(headers.stream().filter(header -> !leading.contains(header)).toList(), "-UHOOK_XDP");
         compile(List.copyOf(ONLY_AT_XDP), "-DHOOK_XDP");
     }
 
