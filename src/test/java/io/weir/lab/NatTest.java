@@ -1,0 +1,254 @@
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.weir.lab.Site.Frames;
+import io.weir.model.Cidr;
+import io.weir.model.Desired;
+import io.weir.model.Endpoint;
+import io.weir.model.Group;
+import io.weir.model.Listen;
+import io.weir.model.Proxy;
+import io.weir.model.Settings;
+import io.weir.model.SourceRoute;
+import io.weir.model.SourceRoute.Source;
+import io.weir.model.Target;
+import io.weir.testing.LabTest;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests NAT with the default settings: how a connection's listener, source route and target are chosen, and that real
+ * Debian programs work through the load balancer. Other tests cover nginx, curl and socat.
+ */
+@LabTest
+class NatTest {
+
+    private static final int ANY_PORT = 90;
+    private static final int ROUTED_PORT = 91;
+    private static final int STICKY_PORT = 92;
+    private static final int WEIGHTED_PORT = 93;
+    private static final int IPERF_PORT = 5201;
+    private static final int NC_PORT = 5202;
+    private static final int CLIENTS = 40;
+    private static final int CONNECTIONS = 1000;
+    private static final int BYTES = 16 << 20;
+
+    /** The significance level per sample. With four samples, a correct build fails less than once in a million runs. */
+    private static final double SIGNIFICANCE = 1e-6 / 4;
+
+    private static Site site;
+
+    @BeforeAll
+    static void run() {
+        site = Site.twoArm(3, Frames.OFFLOADED);
+        site.client().address("eth0", "198.51.100.1/32", "198.51.100.200/32", "203.0.113.9/32", "2001:db8:9::1/128");
+        IntStream.range(0, CLIENTS).forEach(i -> site.client().address("eth0", sticky(i) + "/32"));
+        site.balancer().route("198.51.100.0/24", Site.CLIENT_V4);
+        site.balancer().route("203.0.113.0/24", Site.CLIENT_V4);
+        site.balancer().route("10.99.0.0/24", Site.CLIENT_V4);
+        site.balancer().route("2001:db8:9::/48", Site.CLIENT_V6);
+        IntStream.rangeClosed(1, 3).forEach(i -> Backend.start(site.serverHost(i), Site.name(i), WEIGHTED_PORT));
+        site.serverHost(1).start("iperf3", "-s", "-p", String.valueOf(IPERF_PORT));
+        Desired desired = new Desired(
+                List.of(
+                        Site.proxy("vip", Site.VIP_V4, only(site.serverV4(1))),
+                        Site.proxy("any", Site.listen(Optional.empty(), ANY_PORT), both(2)),
+                        Site.proxy("same-port", Site.listen(Optional.empty(), Site.PORT), both(3)),
+                        routed(),
+                        sticky(),
+                        weighted("weighted", Site.VIP_V4, site::serverV4),
+                        weighted("weighted6", Site.VIP_V6, site::serverV6)),
+                Settings.DEFAULT);
+        new Weir(site.balancer(), "weir").run(site.withPort(site.withPort(desired, IPERF_PORT), NC_PORT));
+        Await.until(
+                "iperf3 listens",
+                () -> site.serverHost(1).run("ss -Hltn sport = :" + IPERF_PORT).contains("LISTEN"));
+    }
+
+    @AfterAll
+    static void close() {
+        site.close();
+    }
+
+    private static Group only(Endpoint endpoint) {
+        return new Group(List.of(Target.of(endpoint)));
+    }
+
+    /** The server with its addresses of both families. */
+    private static Group both(int server) {
+        return new Group(List.of(Target.of(site.serverV4(server), 50), Target.of(site.serverV6(server), 50)));
+    }
+
+    private static Proxy routed() {
+        Listen listen = Site.listen(Optional.empty(), ROUTED_PORT);
+        return new Proxy(
+                "routed",
+                listen,
+                both(1),
+                List.of(
+                        route("198.51.100.0/24", only(site.serverV4(2))),
+                        route("198.51.100.128/25", only(site.serverV4(3))),
+                        route("2001:db8:9::/48", only(site.serverV6(2)))),
+                List.of(),
+                false,
+                Optional.empty());
+    }
+
+    private static SourceRoute route(String prefix, Group group) {
+        return new SourceRoute(new Source.Prefix(Cidr.parse(prefix)), group, false);
+    }
+
+    private static Proxy sticky() {
+        Group group = Site.group(site::serverV4, 34, 33, 33);
+        Listen listen = Site.listen(Optional.of(Site.VIP_V4), STICKY_PORT);
+        return new Proxy("sticky", listen, group, List.of(), List.of(), true, Optional.empty());
+    }
+
+    private static String sticky(int number) {
+        return "10.99.0." + (number + 1);
+    }
+
+    /** The targets have their own port, so that their many flows cannot collide with the flows of other tests. */
+    private static Proxy weighted(String name, String vip, Function<Integer, Endpoint> server) {
+        Group group = Site.group(
+                number -> new Endpoint(server.apply(number).address(), Optional.empty(), WEIGHTED_PORT), 50, 30, 20);
+        return Site.proxy(name, Site.listen(Optional.of(vip), WEIGHTED_PORT), group);
+    }
+
+    @ParameterizedTest(name = "{0}:{1} is served by {2}")
+    @CsvSource({
+        Site.VIP_V4 + ", 80, web1", // a VIP listener takes precedence over an interface listener
+        "192.0.2.1, 80, web3",
+        "2001:db8::1, 80, web3",
+        "192.0.2.1, 90, web2",
+        Site.VIP_V4 + ", 90, web2",
+        "2001:db8::1, 90, web2",
+        Site.VIP_V6 + ", 90, web2"
+    })
+    void an_interface_listener_accepts_every_address_that_no_vip_listener_matches(
+            String address, int port, String server) {
+        assertThat(Crowd.ask(10, () -> Conversation.tcp(site.client(), address, port)))
+                .containsExactly(Map.entry(server, 10));
+        assertThat(Crowd.ask(10, () -> Conversation.udp(site.client(), address, port)))
+                .containsExactly(Map.entry(server, 10));
+    }
+
+    @ParameterizedTest(name = "{0} is led to {2}")
+    @CsvSource({
+        "203.0.113.9, 192.0.2.1, web1", // no route matches, so the default targets serve
+        "198.51.100.1, 192.0.2.1, web2",
+        "198.51.100.200, 192.0.2.1, web3", // the longer prefix wins
+        Site.CLIENT_V6 + ", 2001:db8::1, web1",
+        "2001:db8:9::1, 2001:db8::1, web2"
+    })
+    void the_most_specific_source_route_decides(String client, String address, String server) {
+        InetAddress local = InetAddress.ofLiteral(client);
+        assertThat(Crowd.ask(10, () -> Conversation.tcp(site.client(), local, address, ROUTED_PORT, 10_000)))
+                .containsExactly(Map.entry(server, 10));
+        assertThat(Crowd.ask(10, () -> Conversation.udp(site.client(), local, address, ROUTED_PORT)))
+                .containsExactly(Map.entry(server, 10));
+    }
+
+    @Test
+    void with_session_persistence_a_client_always_reaches_the_same_server() {
+        Set<String> servers = new HashSet<>();
+        for (int number = 0; number < CLIENTS; number++) {
+            InetAddress local = InetAddress.ofLiteral(sticky(number));
+            Map<String, Integer> answers =
+                    Crowd.ask(8, () -> Conversation.tcp(site.client(), local, Site.VIP_V4, STICKY_PORT, 10_000));
+            assertThat(answers).as("client %s", local).hasSize(1);
+            servers.addAll(answers.keySet());
+        }
+        // The probability that some server gets none of the 40 clients is one in three million.
+        assertThat(servers).containsExactlyInAnyOrder("web1", "web2", "web3");
+        Proof.say(
+                "session persistence: %d clients, 8 connections each, one server a client, %s in all",
+                CLIENTS, servers);
+    }
+
+    @ParameterizedTest(name = "{0} to {1}")
+    @CsvSource({"tcp, " + Site.VIP_V4, "tcp, " + Site.VIP_V6, "udp, " + Site.VIP_V4, "udp, " + Site.VIP_V6})
+    void connections_are_distributed_by_weight_and_keep_the_clients_source_address(String protocol, String vip) {
+        SortedMap<String, Integer> answers = Crowd.ask(
+                CONNECTIONS,
+                () -> protocol.equals("tcp")
+                        ? Conversation.tcp(site.client(), vip, WEIGHTED_PORT)
+                        : Conversation.udp(site.client(), vip, WEIGHTED_PORT));
+
+        Distribution distribution = Distribution.of(answers, 50, 30, 20);
+        Proof.say("%s to %s: %s", protocol, vip, distribution);
+        assertThat(distribution.total()).isEqualTo(CONNECTIONS);
+        assertThat(distribution.probability()).as(distribution.toString()).isGreaterThan(SIGNIFICANCE);
+    }
+
+    /** iperf3 uses separate flows for its control connection, its TCP data and its UDP data. */
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void iperf3_works_over_tcp_in_both_directions_and_over_udp(String vip) throws Exception {
+        JsonNode sent = iperf(vip, "-P 2");
+        assertMoved(sent);
+        JsonNode fetched = iperf(vip, "-R");
+        assertMoved(fetched);
+        JsonNode datagrams = iperf(vip, "-u -b 200M -l 1200");
+        assertThat(datagrams.at("/end/sum/packets").asLong()).isGreaterThan(BYTES / 1200);
+        assertThat(datagrams.at("/end/sum/lost_percent").asDouble()).isLessThan(100);
+        Proof.say(
+                "iperf3 to %s: %.1f and %.1f Gbit/s, %d datagrams with %.2f %% lost",
+                vip,
+                sent.at("/end/sum_received/bits_per_second").asDouble() / 1e9,
+                fetched.at("/end/sum_received/bits_per_second").asDouble() / 1e9,
+                datagrams.at("/end/sum/packets").asLong(),
+                datagrams.at("/end/sum/lost_percent").asDouble());
+    }
+
+    /**
+     * Checks that iperf3 moved data. The receiver may count less, because it stops when the end-of-test message
+     * arrives, which can overtake the last bytes.
+     */
+    private static void assertMoved(JsonNode result) {
+        assertThat(result.at("/end/sum_sent/bytes").asLong()).isGreaterThanOrEqualTo(BYTES);
+        assertThat(result.at("/end/sum_received/bytes").asLong()).isGreaterThan(BYTES / 10);
+    }
+
+    private static JsonNode iperf(String vip, String options) throws Exception {
+        return new ObjectMapper().readTree(site.client().run("iperf3 -J -c " + vip + " -n " + BYTES + " " + options));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void netcat_sends_and_receives_text(String vip) throws Exception {
+        Lab lab = site.lab();
+        Path question = lab.write("question", "question ".repeat(1000));
+        Path answer = lab.write("answer", "answer ".repeat(1000));
+        Path got = lab.file("got");
+        String family = vip.contains(":") ? "-6" : "-4";
+        Program server = site.serverHost(1)
+                .start("sh", "-c", "exec nc " + family + " -N -l " + NC_PORT + " <" + answer + " >" + got);
+        Await.until(
+                "nc listens",
+                () -> site.serverHost(1).run("ss -Hltn sport = :" + NC_PORT).contains("LISTEN"));
+
+        assertThat(site.client().run("nc -N " + vip + " " + NC_PORT + " <" + question))
+                .isEqualTo(Files.readString(answer));
+        server.finish();
+        assertThat(got).hasSameTextualContentAs(question);
+    }
+}
