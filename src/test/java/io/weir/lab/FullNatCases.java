@@ -6,46 +6,42 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.lab.Conversation.Seen;
 import io.weir.lab.Office.At;
-import io.weir.model.Settings.XdpMode;
-import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.AfterParameterizedClassInvocation;
-import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.api.TestInstance;
 
 /** Tests full NAT in the {@link Office} network. The servers and their routes need no changes for this mode. */
-@LabTest
-@ParameterizedClass(name = "{0}")
-@EnumSource(names = {"TC", "NATIVE", "GENERIC"})
-class FullNatTest {
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class FullNatCases {
+
+    /** These settings cannot change in a reload, so all tests that share the node must use them. */
+    static final String API_AND_METRICS = ":metrics {:enabled true} :admin-api {:enabled true}";
 
     private static final String FULL = ":mode :full-nat ";
-    private static final int SERVED = Site.SERVER_PORT;
+    private static final int SERVED = 8085;
     private static final int TO_NEAR = 80;
     private static final int TO_FAR = 81;
     private static final int TO_CONTAINER = 82;
     private static final int TO_THIS_HOST = 83;
     private static final int BY_SPARE = 84;
 
-    private static Office office;
-    private static Echo echo;
+    private final Office office;
+    private Echo echo;
 
-    @Parameter
-    XdpMode mode;
+    FullNatCases(Office office) {
+        this.office = office;
+    }
 
-    @BeforeParameterizedClassInvocation
-    static void build(XdpMode mode) {
-        office = new Office(mode);
+    @BeforeAll
+    void build() {
         List.of(office.near, office.far, office.container, office.balancer)
                 .forEach(host -> Backend.start(host, host.role(), SERVED));
         echo = Echo.serve(office.far, 16);
         Tenant.start(office.far, "tenant", SniSite.EXACT_PORT);
-        office.run(
+        office.weir.runOrReconfigure(office.configuration(
                 Office.proxies(TO_NEAR, Office.NEAR, SERVED, FULL)
                         + Office.proxies(TO_FAR, Office.FAR, SERVED, FULL)
                         + Office.proxies(TO_CONTAINER, Office.CONTAINER, SERVED, FULL)
@@ -61,12 +57,8 @@ class FullNatTest {
                                 Office.FAR,
                                 SERVED,
                                 FULL + ":sni-routes [{:sni-hostname \"a.test\" :target {:ip \"TARGET\" :port 7001}}]"),
-                ":health-check-enabled true :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 1000} :metrics {:enabled true} :admin-api {:enabled true}");
-    }
-
-    @AfterParameterizedClassInvocation
-    static void close() {
-        office.close();
+                ":health-check-enabled true :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 1000} "
+                        + API_AND_METRICS));
     }
 
     /** Checks which server answers and which source address it sees. Covers TCP and UDP over IPv4 and IPv6. */

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.Settings.XdpMode;
-import io.weir.testing.LabTest;
 import io.weir.testing.Run;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -19,28 +18,23 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.params.AfterParameterizedClassInvocation;
-import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests the PROXY header with nginx and HAProxy as receivers. HAProxy forwards to a {@link Tenant}, an echo server that
  * sends a greeting before the client sends anything.
  */
-@LabTest
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@ParameterizedClass(name = "{0}, {1}, {2}")
-@CsvSource({"TC, full-nat, v2", "NATIVE, full-nat, v1", "GENERIC, nat, v2"})
-class ProxyProtocolTest {
+abstract class ProxyProtocolCases {
 
     private static final int TO_NGINX = 80;
     private static final int TO_TENANT = 25;
@@ -84,20 +78,20 @@ class ProxyProtocolTest {
               server one 127.0.0.1:7001
             """;
 
-    private static Office office;
+    private final Office office;
+    private final XdpMode mode;
+    private final String translation;
+    private final String version;
 
-    @Parameter(0)
-    XdpMode mode;
+    ProxyProtocolCases(Office office, XdpMode mode, String translation, String version) {
+        this.office = office;
+        this.mode = mode;
+        this.translation = translation;
+        this.version = version;
+    }
 
-    @Parameter(1)
-    String translation;
-
-    @Parameter(2)
-    String version;
-
-    @BeforeParameterizedClassInvocation
-    static void build(XdpMode mode, String translation, String version) {
-        office = new Office(mode);
+    @BeforeAll
+    void build() {
         if (translation.equals("nat")) {
             office.balancer.forward();
             Office.CLIENT.both().forEach(client -> office.near.route(client, Office.BALANCER.like(client)));
@@ -120,7 +114,7 @@ class ProxyProtocolTest {
                                 .count()
                         == 2);
         String keys = ":mode :%s :proxy-protocol :%s ".formatted(translation, version);
-        office.run(
+        office.weir.runOrReconfigure(office.configuration(
                 Office.proxies(TO_NGINX, Office.NEAR, 8080, keys)
                                 .replace(
                                         ":port 8080",
@@ -132,12 +126,8 @@ class ProxyProtocolTest {
                                 Office.NEAR,
                                 8080,
                                 keys + ":sni-routes [{:sni-hostname \"a.test\" :target {:ip \"TARGET\" :port 2525}}]"),
-                ":health-check-enabled true :health-check-defaults {:type :none}");
-    }
-
-    @AfterParameterizedClassInvocation
-    static void close() {
-        office.close();
+                ":health-check-enabled true :health-check-defaults {:type :none} "
+                        + FullNatCases.API_AND_METRICS));
     }
 
     @AfterEach
@@ -145,7 +135,7 @@ class ProxyProtocolTest {
         List.of(office.near, office.client).forEach(host -> host.run("nft flush ruleset"));
     }
 
-    private static void assertNginxKnowsTheClient(String vip) throws IOException {
+    private void assertNginxKnowsTheClient(String vip) throws IOException {
         try (Visit visit = Visit.open(office.client, vip, TO_NGINX)) {
             visit.send("GET / HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
             assertThat(new String(visit.socket().getInputStream().readAllBytes(), US_ASCII))
@@ -158,7 +148,7 @@ class ProxyProtocolTest {
      * Checks that three kinds of client reach the echo server. The first sends no data and waits for the server's
      * greeting. The second sends many segments at once. The third sends a TLS ClientHello with a server name (SNI).
      */
-    private static void assertTenantIsReached(String vip) throws IOException {
+    private void assertTenantIsReached(String vip) throws IOException {
         byte[] many = new byte[30_000];
         new SplittableRandom(1).nextBytes(many);
         assertThat(Visit.reached(office.client, vip, TO_TENANT, new byte[0])).isEqualTo("tenant");
@@ -178,7 +168,7 @@ class ProxyProtocolTest {
         assertThat(timeouts()).isEqualTo(timeouts);
     }
 
-    private static long timeouts() {
+    private long timeouts() {
         return SniSite.counted(office.client, "TcpExtTCPTimeouts") + SniSite.counted(office.near, "TcpExtTCPTimeouts");
     }
 
@@ -304,7 +294,7 @@ class ProxyProtocolTest {
         Proof.say("%s, :%s, :%s: 1,024 MB each way in both families, every byte compared", mode, translation, version);
     }
 
-    private static void exchange(int megabytes) throws Exception {
+    private void exchange(int megabytes) throws Exception {
         for (String vip : Office.VIP.both()) {
             try (Visit visit = Visit.open(office.client, vip, TO_TENANT)) {
                 visit.greet(new byte[0]);
