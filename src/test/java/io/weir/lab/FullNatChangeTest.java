@@ -17,6 +17,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -109,25 +112,6 @@ class FullNatChangeTest {
     }
 
     @Test
-    void udp_flows_switch_to_the_new_source_address_when_the_old_address_is_replaced() throws IOException {
-        try (Office office = new Office(XdpMode.TC)) {
-            Backend.start(office.container, "container", Site.SERVER_PORT);
-            office.run(Office.proxies(Site.PORT, Office.CONTAINER, Site.SERVER_PORT, ":mode :full-nat"), "");
-            try (Conversation udp = Conversation.udp(office.client, Site.VIP_V4, Site.PORT)) {
-                udp.seen();
-                assertThat(udp.seen().address()).isEqualTo("172.17.0.1");
-
-                office.balancer.run("sysctl -qw net.ipv4.conf.container.promote_secondaries=1");
-                office.balancer.run("ip address add 172.17.0.9/24 dev container");
-                office.balancer.run("ip address del 172.17.0.1/24 dev container");
-                Await.until(
-                        "the target sees the new address",
-                        () -> office.client.in(udp::seen).address().equals("172.17.0.9"));
-            }
-        }
-    }
-
-    @Test
     @Tag("slow")
     void port_ranges_source_routes_drains_and_rate_limits_work_in_full_nat() throws IOException {
         try (Office office = new Office(XdpMode.TC)) {
@@ -170,16 +154,51 @@ class FullNatChangeTest {
         return office.balancer.run("sysctl -n net.ipv4.ip_local_reserved_ports").strip();
     }
 
-    @Test
-    void a_connection_is_reset_immediately_if_the_data_path_has_lost_its_flow() throws IOException {
-        try (Office office = new Office(XdpMode.TC)) {
-            Backend.start(office.near, "near", Site.SERVER_PORT);
-            Program node = office.run(proxies(":mode :full-nat"), "");
+    /** These tests share a node. */
+    @Nested
+    class LostState {
+
+        private static final int TO_CONTAINER = 81;
+        private static final String PROXIES = proxies(":mode :full-nat")
+                + Office.proxies(TO_CONTAINER, Office.CONTAINER, Site.SERVER_PORT, ":mode :full-nat");
+
+        private static Office office;
+        private static Program node;
+
+        @BeforeAll
+        static void run() {
+            office = new Office(XdpMode.TC);
+            List.of(office.near, office.container).forEach(host -> Backend.start(host, host.role(), Site.SERVER_PORT));
+            node = office.run(PROXIES, "");
+        }
+
+        @AfterAll
+        static void close() {
+            office.close();
+        }
+
+        @Test
+        void udp_flows_switch_to_the_new_source_address_when_the_old_address_is_replaced() throws IOException {
+            try (Conversation udp = Conversation.udp(office.client, Site.VIP_V4, TO_CONTAINER)) {
+                udp.seen();
+                assertThat(udp.seen().address()).isEqualTo("172.17.0.1");
+
+                office.balancer.run("sysctl -qw net.ipv4.conf.container.promote_secondaries=1");
+                office.balancer.run("ip address add 172.17.0.9/24 dev container");
+                office.balancer.run("ip address del 172.17.0.1/24 dev container");
+                Await.until(
+                        "the target sees the new address",
+                        () -> office.client.in(udp::seen).address().equals("172.17.0.9"));
+            }
+        }
+
+        @Test
+        void a_connection_is_reset_immediately_if_the_data_path_has_lost_its_flow() throws IOException {
             try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, Site.PORT)) {
                 open.seen();
                 node.stop();
                 office.weir.directly(pinned -> pinned.detach(false));
-                office.run(proxies(":mode :full-nat"), "");
+                node = office.run(PROXIES, "");
 
                 assertThatThrownBy(open::seen).hasMessage("Connection reset");
                 assertThat(SniSite.counted(office.client, "TcpExtTCPTimeouts")).isZero();
