@@ -24,8 +24,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that clients can use a VIP while it receives a SYN flood at the packet generator's full rate. */
 @LabTest
@@ -39,10 +37,9 @@ class SynFloodTest {
     /** Enough time for three SYNs, which are sent after 0, 1 and 3 seconds. */
     private static final int TIMEOUT_MS = 5_000;
 
-    @ParameterizedTest
-    @EnumSource(names = {"NAT", "FULL_NAT"})
-    void established_flows_survive_a_syn_flood_and_new_connections_succeed(Mode mode) throws Exception {
-        flood(Settings.DEFAULT, mode);
+    @Test
+    void established_flows_survive_a_syn_flood_and_new_connections_succeed_in_nat_and_full_nat() throws Exception {
+        flood(Settings.DEFAULT, Mode.NAT, Mode.FULL_NAT);
     }
 
     @Test
@@ -104,26 +101,38 @@ class SynFloodTest {
                 Settings.DEFAULT.withXdpMode(XdpMode.NATIVE));
     }
 
-    private static void flood(Settings settings, Mode mode) throws Exception {
-        try (Site site = Site.twoArm(2, Frames.WHOLE);
-                // Use platform threads: busy virtual threads would starve the servers' virtual threads.
-                ExecutorService clients =
-                        Executors.newThreadPerTaskExecutor(Thread.ofPlatform().factory())) {
+    /** Floods one node in each of these modes in turn. */
+    private static void flood(Settings settings, Mode... modes) throws Exception {
+        try (Site site = Site.twoArm(2, Frames.WHOLE)) {
             Host flooder = flooder(site);
             Weir weir = new Weir(site.balancer(), "weir");
             Desired desired = site.desired(settings.withXdpMode(XdpMode.NATIVE), 50, 50);
-            weir.run(new Desired(
-                    desired.proxies().stream()
-                            .map(proxy -> Site.proxy(proxy.name(), bothCables(proxy.listen()), proxy.defaultGroup())
-                                    .with(ProxyOption.MODE, mode))
-                            .toList(),
-                    desired.settings()));
+            for (Mode mode : modes) {
+                weir.runOrReconfigure(weir.text(new Desired(
+                        desired.proxies().stream()
+                                .map(proxy -> Site.proxy(proxy.name(), bothCables(proxy.listen()), proxy.defaultGroup())
+                                        .with(ProxyOption.MODE, mode))
+                                .toList(),
+                        desired.settings())));
+                assertClientsSurviveFlood(site, flooder, settings, mode);
+            }
+        }
+    }
+
+    private static void assertClientsSurviveFlood(Site site, Host flooder, Settings settings, Mode mode)
+            throws Exception {
+        // Use platform threads: busy virtual threads would starve the servers' virtual threads.
+        try (ExecutorService clients =
+                Executors.newThreadPerTaskExecutor(Thread.ofPlatform().factory())) {
             List<Conversation> idle = open(site, IDLE);
             List<Conversation> busy = open(site, BUSY);
             List<Conversation.Seen> servers = new ArrayList<>();
             for (Conversation conversation : idle) {
                 servers.add(conversation.seen());
             }
+            assertThat(servers.getFirst().address().equals(Site.CLIENT_V4))
+                    .as("the servers see the client's address in %s", mode)
+                    .isEqualTo(mode == Mode.NAT);
 
             AtomicBoolean over = new AtomicBoolean();
             AtomicLong questions = new AtomicLong();
@@ -150,7 +159,7 @@ class SynFloodTest {
             }
 
             for (int i = 0; i < IDLE; i++) {
-                assertThat(idle.get(i).seen()).as("idle flow %d", i).isEqualTo(servers.get(i));
+                assertThat(idle.get(i).seen()).as("idle flow %d in %s", i, mode).isEqualTo(servers.get(i));
             }
             Proof.say(
                     "%s, tables for %,d connections: %.0f SYNs a second for %d s, %s; %d idle and %d busy flows live (%d questions answered); %d of %d new"
@@ -165,8 +174,10 @@ class SynFloodTest {
                     questions.get(),
                     succeeded.get(),
                     tried.get());
-            assertThat(tried.get()).isGreaterThan(NEWCOMERS);
-            assertThat(succeeded.get()).isGreaterThanOrEqualTo((long) Math.ceil(0.9 * tried.get()));
+            assertThat(tried.get()).as("attempts in %s", mode).isGreaterThan(NEWCOMERS);
+            assertThat(succeeded.get())
+                    .as("new connections in %s", mode)
+                    .isGreaterThanOrEqualTo((long) Math.ceil(0.9 * tried.get()));
             idle.forEach(Conversation::close);
             busy.forEach(Conversation::close);
         }
