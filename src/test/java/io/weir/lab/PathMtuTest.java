@@ -98,6 +98,8 @@ class PathMtuTest {
     @Parameter
     XdpMode mode;
 
+    private Link narrow;
+
     @BeforeAll
     static void build() {
         lab = new Lab();
@@ -187,10 +189,14 @@ class PathMtuTest {
         lab.close();
     }
 
+    private void narrow(Place place) {
+        narrow = links.get(1 + place.ordinal()).mtu(NARROW);
+    }
+
     /** Restores the MTU and deletes the path MTUs that the hosts have learned. */
     @AfterEach
     void widen() {
-        links.forEach(link -> link.mtu(1500));
+        narrow.mtu(1500);
         List.of(client, server).forEach(end -> end.run("ip -4 route flush cache; ip -6 route flush cache"));
     }
 
@@ -200,7 +206,7 @@ class PathMtuTest {
         "CLIENT_CABLE, 4", "CLIENT_CABLE, 6", "SERVER_CABLE, 4", "SERVER_CABLE, 6"
     })
     void both_ends_discover_a_path_mtu_of_1280_and_no_byte_is_lost(Place place, int family) {
-        links.get(1 + place.ordinal()).mtu(NARROW);
+        narrow(place);
 
         echo.returnsTo(client, family == 4 ? Site.VIP_V4 : Site.VIP_V6);
 
@@ -216,7 +222,7 @@ class PathMtuTest {
     @ParameterizedTest
     @EnumSource
     void path_mtu_discovery_works_for_sni_connections_with_a_hello_larger_than_the_mtu(Place place) throws Exception {
-        links.get(1 + place.ordinal()).mtu(NARROW);
+        narrow(place);
 
         for (String vip : List.of(Site.VIP_V4, Site.VIP_V6)) {
             try (Visit visit = Visit.open(client, vip, SniSite.PORT)) {
@@ -231,7 +237,7 @@ class PathMtuTest {
     @ParameterizedTest
     @EnumSource
     void path_mtu_discovery_works_in_full_nat(Place place) {
-        links.get(1 + place.ordinal()).mtu(NARROW);
+        narrow(place);
 
         for (String vip : FULL_NAT.both()) {
             echo.returnsTo(client, vip);
