@@ -34,6 +34,7 @@ import io.weir.model.SourceRoute;
 import io.weir.model.Target;
 import io.weir.stats.FlowEvent;
 import io.weir.stats.HelloOutcome;
+import io.weir.testing.BuiltProgram;
 import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -242,19 +243,8 @@ class ExamplesTest {
                  :settings {:pin-path "%s" :on-stop :detach :health-check-enabled true
                             :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 500}}}
                 """.formatted(site.lab().pins("health")));
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         Backend server = Backend.start(host, "local", 8081);
-        try (Program example = host.start(
-                java,
-                "--enable-native-access=ALL-UNNAMED",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                HealthExample.class.getName(),
-                file.toString(),
-                "web",
-                target.toString())) {
+        try (Program example = host.start(healthExample(file.toString(), "web", target.toString()))) {
             example.await(line -> line.startsWith("Passed"));
             example.await(line -> line.equals("listening"));
             server.close();
@@ -262,6 +252,15 @@ class ExamplesTest {
             assertThat(example.finish())
                     .contains("web 127.0.0.1:8081 is UNHEALTHY: connection refused", "all healthy: false");
         }
+    }
+
+    /** Returns the example's command line. It has the JVM options of Weir, whose class archive shortens the start. */
+    private static String[] healthExample(String... arguments) {
+        List<String> words = new ArrayList<>(BuiltProgram.words(arguments));
+        int classPath = words.indexOf("-cp") + 1;
+        words.set(classPath, words.get(classPath) + ":" + System.getProperty("java.class.path"));
+        words.set(words.indexOf("io.weir.Main"), HealthExample.class.getName());
+        return words.toArray(String[]::new);
     }
 
     @Test
