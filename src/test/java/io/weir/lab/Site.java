@@ -8,6 +8,7 @@ import io.weir.model.Listen;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
+import io.weir.model.Settings.XdpMode;
 import io.weir.model.Target;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,13 +41,18 @@ final class Site implements AutoCloseable {
     }
 
     private final Lab lab;
-    private final Frames frames;
     private final Host client;
     private final Host balancer;
     private final List<Backend> servers;
     private final List<Host> serverHosts;
     private final Function<Integer, String> v4;
     private final Function<Integer, String> v6;
+    private final List<Link> cables;
+
+    /** The switch's port to the load balancer. Empty in a two-arm site. */
+    private final Optional<Link> switchPort;
+
+    private Frames frames;
 
     private Site(
             Lab lab,
@@ -54,6 +60,8 @@ final class Site implements AutoCloseable {
             Host client,
             Host balancer,
             List<Host> serverHosts,
+            List<Link> cables,
+            Optional<Link> switchPort,
             Function<Integer, String> v4,
             Function<Integer, String> v6) {
         this.lab = lab;
@@ -61,6 +69,8 @@ final class Site implements AutoCloseable {
         this.client = client;
         this.balancer = balancer;
         this.serverHosts = serverHosts;
+        this.cables = cables;
+        this.switchPort = switchPort;
         this.v4 = v4;
         this.v6 = v6;
         this.servers = new ArrayList<>();
@@ -77,7 +87,7 @@ final class Site implements AutoCloseable {
         Lab lab = new Lab();
         Host client = lab.host("client");
         Host balancer = balancer(lab);
-        cable(lab, balancer, "front", client, frames);
+        List<Link> cables = new ArrayList<>(List.of(cable(lab, balancer, "front", client, frames)));
         front(balancer, "front");
         client(client);
         List<Host> hosts = new ArrayList<>();
@@ -85,7 +95,7 @@ final class Site implements AutoCloseable {
             Host server = lab.host(name(number));
             hosts.add(server);
             String back = "back" + number;
-            cable(lab, balancer, back, server, frames);
+            cables.add(cable(lab, balancer, back, server, frames));
             balancer.address(back, "10.80." + number + ".1/24", "fd80:" + number + "::1/64");
             server.address("eth0", "10.80." + number + ".2/24", "fd80:" + number + "::2/64");
             server.defaultRoute("10.80." + number + ".1", "fd80:" + number + "::1");
@@ -96,6 +106,8 @@ final class Site implements AutoCloseable {
                 client,
                 balancer,
                 hosts,
+                cables,
+                Optional.empty(),
                 number -> "10.80." + number + ".2",
                 number -> "fd80:" + number + "::2");
     }
@@ -107,8 +119,9 @@ final class Site implements AutoCloseable {
         fabric.run("ip link add fabric type bridge && ip link set fabric up");
         Host client = lab.host("client");
         Host balancer = balancer(lab);
-        port(lab, fabric, "p1", client, "eth0", frames);
+        Link clientPort = port(lab, fabric, "p1", client, "eth0", frames);
         Link balancerPort = port(lab, fabric, "p2", balancer, "front", frames);
+        List<Link> cables = new ArrayList<>(List.of(clientPort, balancerPort));
         if (frames == Frames.WHOLE) {
             balancerPort.takesFramesOfXdpTx();
         }
@@ -119,7 +132,7 @@ final class Site implements AutoCloseable {
         for (int number = 1; number <= servers; number++) {
             Host server = lab.host(name(number));
             hosts.add(server);
-            port(lab, fabric, "s" + number, server, "eth0", frames);
+            cables.add(port(lab, fabric, "s" + number, server, "eth0", frames));
             server.address("eth0", "10.80.0." + (10 + number) + "/24", "fd80::1" + number + "/64");
             server.defaultRoute("10.80.0.1", "fd80::1");
         }
@@ -129,6 +142,8 @@ final class Site implements AutoCloseable {
                 client,
                 balancer,
                 hosts,
+                cables,
+                Optional.of(balancerPort),
                 number -> "10.80.0." + (10 + number),
                 number -> "fd80::1" + number);
     }
@@ -164,13 +179,35 @@ final class Site implements AutoCloseable {
         return link;
     }
 
-    /** Returns the load balancer's cables to the client and to the servers. Two-arm sites only. */
     List<Link> cables() {
-        List<Link> cables = new ArrayList<>(List.of(new Link(balancer, "front", client, "eth0")));
-        for (int number = 1; number <= serverHosts.size(); number++) {
-            cables.add(new Link(balancer, "back" + number, serverHost(number), "eth0"));
+        return List.copyOf(cables);
+    }
+
+    /** Adds a host that is connected to this new interface of the load balancer. Neither end has an address. */
+    Host addHost(String role, String device) {
+        Host host = lab.host(role);
+        cables.add(cable(lab, balancer, device, host, frames));
+        return host;
+    }
+
+    /**
+     * Changes the attach mode of a running node. Afterwards the cables have offloads unless the mode is native XDP.
+     *
+     * @param reconfigure gives the node its new mode
+     */
+    void switchTo(XdpMode mode, Runnable reconfigure) {
+        // Offloads must be off before native XDP is attached, and cannot be turned on until it is detached.
+        if (mode == XdpMode.NATIVE && frames == Frames.OFFLOADED) {
+            frames = Frames.WHOLE;
+            cables.forEach(Link::withoutOffloads);
+            switchPort.ifPresent(Link::takesFramesOfXdpTx);
         }
-        return cables;
+        reconfigure.run();
+        if (mode != XdpMode.NATIVE && frames == Frames.WHOLE) {
+            frames = Frames.OFFLOADED;
+            switchPort.ifPresent(port -> port.host().run("ip link set " + port.device() + " xdpdrv off"));
+            cables.forEach(Link::withOffloads);
+        }
     }
 
     /** Removes the cable between client and load balancer, with both interfaces. Two-arm sites only. */

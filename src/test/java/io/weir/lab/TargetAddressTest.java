@@ -1,0 +1,153 @@
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.lab.Site.Frames;
+import io.weir.model.Desired;
+import io.weir.model.Endpoint;
+import io.weir.model.Group;
+import io.weir.model.Proxy;
+import io.weir.model.Settings;
+import io.weir.model.Settings.XdpMode;
+import io.weir.model.Target;
+import io.weir.testing.LabTest;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Tests targets that run on the load balancer's own host, and targets that have only a link-local address.
+ *
+ * <pre>
+ *   client ──┬── front (lb) back ── behind
+ *           web1
+ * </pre>
+ *
+ * The servers web1 and behind have the same link-local address, so only the zone identifies a target.
+ */
+@LabTest
+@ParameterizedClass(name = "{0}")
+@EnumSource(XdpMode.class)
+class TargetAddressTest {
+
+    private static final int MANY = 50;
+    private static final String LINK_LOCAL = "fe80::80";
+    private static final int TO_FRONT = 90;
+    private static final int TO_BACK = 91;
+
+    /** Differs from web1's port. Replies carry no zone, so the flows of the two servers could otherwise collide. */
+    private static final int BEHIND_PORT = 8081;
+
+    /** The loopback addresses, the addresses of the listening interface, and the addresses of another interface. */
+    private static final List<String> LOCAL =
+            List.of("127.0.0.1", "::1", "192.0.2.1", "2001:db8::1", "10.80.1.1", "fd80:1::1");
+
+    private static Site site;
+    private static Weir weir;
+
+    @Parameter
+    XdpMode mode;
+
+    @BeforeAll
+    static void build() {
+        site = Site.oneArm(1, Frames.OFFLOADED);
+        Host behind = site.addHost("behind", "back");
+        Backend.start(behind, "behind", BEHIND_PORT);
+        site.balancer().address("front", "fe80::1/64");
+        site.balancer().address("back", "fe80::1/64", "10.80.1.1/24", "fd80:1::1/64");
+        for (Host server : List.of(site.serverHost(1), behind)) {
+            server.run("ip -6 addr flush dev eth0");
+            server.address("eth0", LINK_LOCAL + "/64");
+            server.run("ip -6 route replace default via fe80::1 dev eth0");
+        }
+        LOCAL.forEach(ip -> Backend.start(site.balancer(), ip, new InetSocketAddress(ip, Site.SERVER_PORT)));
+        weir = new Weir(site.balancer(), "weir");
+    }
+
+    @AfterAll
+    static void close() {
+        site.close();
+    }
+
+    @BeforeParameterizedClassInvocation
+    static void switchTo(XdpMode mode) {
+        List<Proxy> proxies = new ArrayList<>();
+        proxies.add(proxy(TO_FRONT, LINK_LOCAL + "%front", Site.SERVER_PORT));
+        proxies.add(proxy(TO_BACK, LINK_LOCAL + "%back", BEHIND_PORT));
+        localTargets(mode).forEach(address -> proxies.add(proxy(port(address), address, Site.SERVER_PORT)));
+        Desired desired = new Desired(proxies, Settings.DEFAULT.withXdpMode(mode));
+        site.switchTo(mode, () -> weir.runOrReconfigure(weir.text(desired)));
+        assertThat(weir.attachedAs("front")).isEqualToIgnoringCase(mode == XdpMode.AUTO ? "tc" : mode.name());
+    }
+
+    /**
+     * Returns the local addresses to test. Only TC can reach ::1, because Linux accepts that address only on the
+     * loopback interface, and XDP cannot redirect to that interface.
+     */
+    private static List<String> localTargets(XdpMode mode) {
+        return LOCAL.stream()
+                .filter(address -> mode == XdpMode.TC || !address.equals("::1"))
+                .toList();
+    }
+
+    private static Proxy proxy(int port, String target, int targetPort) {
+        Group group = new Group(List.of(Target.of(Endpoint.of(target, targetPort))));
+        return Site.proxy("p" + port, Site.listen(Optional.of(vip(target)), port), group);
+    }
+
+    private static String vip(String address) {
+        return address.contains(":") ? Site.VIP_V6 : Site.VIP_V4;
+    }
+
+    private static int port(String localTarget) {
+        return Site.PORT + LOCAL.indexOf(localTarget);
+    }
+
+    private static void assertAnswers(String server, String vip, int port) {
+        assertThat(Crowd.ask(MANY, () -> Conversation.tcp(site.client(), vip, port)))
+                .containsExactly(Map.entry(server, MANY));
+        assertThat(Crowd.ask(MANY, () -> Conversation.udp(site.client(), vip, port)))
+                .containsExactly(Map.entry(server, MANY));
+    }
+
+    @Test
+    void targets_on_this_host_answer_and_see_the_client() throws Exception {
+        for (String address : localTargets(mode)) {
+            assertAnswers(address, vip(address), port(address));
+            try (Conversation datagrams = Conversation.udp(site.client(), vip(address), port(address))) {
+                assertThat(datagrams.ask("x".repeat(8192))).isEqualTo(address);
+            }
+        }
+        Proof.say(
+                "%s: %d TCP connections and UDP sockets each to %s on the load balancer",
+                mode, MANY, localTargets(mode));
+    }
+
+    @Test
+    void a_link_local_target_on_another_interface_is_reachable_by_its_zone() {
+        assertLinkLocalServerAnswers("behind", TO_BACK);
+    }
+
+    @Test
+    void a_link_local_target_on_the_client_interface_is_reachable() {
+        assertLinkLocalServerAnswers("web1", TO_FRONT);
+    }
+
+    private void assertLinkLocalServerAnswers(String server, int port) {
+        long forwarded = weir.verdict("link_local");
+        long unreachable = weir.verdict("link_unreachable");
+        assertAnswers(server, Site.VIP_V6, port);
+        assertThat(weir.verdict("link_local")).isGreaterThan(forwarded);
+        assertThat(weir.verdict("link_unreachable")).isEqualTo(unreachable);
+        Proof.say("%s: %d TCP connections and UDP sockets to %s on %s", mode, MANY, LINK_LOCAL, server);
+    }
+}
