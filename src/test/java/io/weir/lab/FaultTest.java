@@ -15,23 +15,76 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how a running node copes with faults on its host. */
+/** Tests how a running node copes with faults on its host. The tests share one node, and the last test kills it. */
 @LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class FaultTest {
 
+    private static final int ROOM = 1000;
+
+    /** Half-open and closed connections expire soon, so that the flow table empties between tests. */
+    private static final Settings SETTINGS = Settings.DEFAULT
+            .withMaxConnections(ROOM)
+            .withTimeouts(new Settings.Timeouts(
+                    Duration.ofSeconds(300), Duration.ofSeconds(60), Duration.ofSeconds(5), Duration.ofSeconds(1)));
+
+    private static Site site;
+    private static Weir weir;
+    private static Program node;
+
+    @BeforeAll
+    static void build() {
+        site = Site.twoArm(1, Frames.WHOLE);
+        weir = new Weir(site.balancer(), "weir");
+        node = weir.run(site.desired(SETTINGS.withXdpMode(XdpMode.NATIVE), 100));
+    }
+
+    @AfterAll
+    static void close() {
+        site.close();
+    }
+
+    private static void switchTo(XdpMode mode) {
+        site.switchTo(mode, () -> weir.reconfigure(weir.text(site.desired(SETTINGS.withXdpMode(mode), 100))));
+    }
+
+    /** The kernel reports refused XDP frames only through a tracepoint. */
+    @Test
+    @Order(1)
+    void frames_refused_by_a_NIC_are_counted_and_forwarding_falls_back_to_tc() throws Exception {
+        try (Conversation conversation = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
+            String server = conversation.ask();
+            assertThat(weir.verdict("redirect_lost")).isZero();
+            // without GRO, the far end of a veth has no queue for redirected frames
+            site.serverHost(1).run("ethtool -K eth0 gro off");
+            for (int question = 0; question < 100; question++) {
+                assertThat(conversation.ask()).isEqualTo(server);
+            }
+            long lost = weir.verdict("redirect_lost");
+            assertThat(lost).isPositive();
+            Proof.say("a card that stopped taking frames lost %d, then all questions were answered by TC", lost);
+        } finally {
+            site.serverHost(1).run("ethtool -K eth0 gro on");
+        }
+    }
+
     @ParameterizedTest
-    @EnumSource(names = {"TC", "NATIVE"})
+    @ValueSource(strings = {"TC", "NATIVE"})
+    @Order(2)
     void forwarding_resumes_when_a_deleted_interface_is_recreated(XdpMode mode) throws Exception {
-        try (Site site = Site.twoArm(1, mode == XdpMode.NATIVE ? Frames.WHOLE : Frames.OFFLOADED)) {
-            Weir weir = new Weir(site.balancer(), "weir");
-            Program node = weir.run(site.desired(Settings.DEFAULT.withXdpMode(mode), 100));
-            Conversation cut = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT);
+        switchTo(mode);
+        try (Conversation cut = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT);
+                Conversation busy = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
             cut.ask();
-            Conversation busy = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT);
             AtomicBoolean over = new AtomicBoolean();
             AtomicLong answered = new AtomicLong();
             CompletableFuture<Void> talk = CompletableFuture.runAsync(() -> talk(busy, over, answered));
@@ -46,7 +99,7 @@ class FaultTest {
             Await.until("it is attached", () -> weir.attachedAs("front").equalsIgnoreCase(mode.name()));
             site.addressFront();
 
-            Await.until("new connections are answered", () -> answers(site, Site.VIP_V4) && answers(site, Site.VIP_V6));
+            Await.until("new connections are answered", () -> answers(Site.VIP_V4) && answers(Site.VIP_V6));
             assertThat(cut.ask()).as("the connection lived through it").isEqualTo("web1");
             Await.until("the one that talked goes on", () -> talk.isDone() || answered.get() > before);
             over.set(true);
@@ -54,8 +107,6 @@ class FaultTest {
             assertThat(answered).hasValueGreaterThan(before);
             assertThat(node.errors()).noneMatch(line -> line.startsWith("\tat "));
             Proof.say("%s: front was pulled out and plugged in again under traffic, and works", mode);
-            cut.close();
-            busy.close();
         }
     }
 
@@ -71,46 +122,47 @@ class FaultTest {
     }
 
     @Test
+    @Order(4)
     void closed_connections_expire_while_the_node_process_is_dead() throws Exception {
-        Settings.Timeouts soon = new Settings.Timeouts(
-                Duration.ofSeconds(300), Duration.ofSeconds(60), Duration.ofSeconds(30), Duration.ofSeconds(1));
-        try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
-            Weir weir = new Weir(site.balancer(), "weir");
-            Program node = weir.run(site.desired(Settings.DEFAULT.withTimeouts(soon), 100));
-            List<Conversation> open = Crowd.open(20, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT));
-            for (Conversation conversation : open) {
-                conversation.ask();
-            }
-            node.kill();
-            Conversation kept = open.removeFirst();
-            assertThat(connections(weir)).isEqualTo(20);
-
-            open.forEach(Conversation::close);
-
-            Await.until("those that have ended are gone", () -> pinnedConnections(weir) == 1);
-            assertThat(connections(weir)).isEqualTo(1);
-            assertThat(kept.ask()).isEqualTo("web1");
-            kept.close();
+        startEmptyInTcMode();
+        List<Conversation> open = Crowd.open(20, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT));
+        for (Conversation conversation : open) {
+            conversation.ask();
         }
+        node.kill();
+        Conversation kept = open.removeFirst();
+        assertThat(connections()).isEqualTo(20);
+
+        open.forEach(Conversation::close);
+
+        Await.until("those that have ended are gone", () -> pinnedConnections() == 1);
+        assertThat(connections()).isEqualTo(1);
+        assertThat(kept.ask()).isEqualTo("web1");
+        kept.close();
+    }
+
+    private static void startEmptyInTcMode() {
+        switchTo(XdpMode.TC);
+        Await.until("the flow table is empty", () -> pinnedConnections() == 0);
     }
 
     /** Returns the number of connections that {@code weir connections} lists. */
-    private static int connections(Weir weir) {
+    private static int connections() {
         return (int) weir.ask("connections", "--json").stream()
                 .filter(line -> line.contains("\"client\""))
                 .count();
     }
 
     /** Counts the connections that {@code weir connections} would list, but without starting a process. */
-    private static int pinnedConnections(Weir weir) {
+    private static int pinnedConnections() {
         AtomicInteger count = new AtomicInteger();
-        return weir.directly(node -> {
-            node.connections((_, _) -> count.incrementAndGet() > 0);
+        return weir.directly(pinned -> {
+            pinned.connections((_, _) -> count.incrementAndGet() > 0);
             return count.get();
         });
     }
 
-    private static boolean answers(Site site, String vip) {
+    private static boolean answers(String vip) {
         try (Conversation conversation =
                 Conversation.tcp(site.client(), new java.net.InetSocketAddress(0).getAddress(), vip, Site.PORT, 1000)) {
             return conversation.ask().equals("web1");
@@ -120,34 +172,32 @@ class FaultTest {
     }
 
     @Test
+    @Order(3)
     void a_full_flow_table_is_reported_and_established_connections_survive() throws Exception {
-        int room = 1000;
-        try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
-            Weir weir = new Weir(site.balancer(), "weir");
-            weir.run(site.desired(Settings.DEFAULT.withMaxConnections(room), 100));
-            List<Conversation> inside =
-                    new ArrayList<>(Crowd.open(room, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)));
-            for (Conversation conversation : inside) {
-                conversation.ask();
-            }
-            // Connections beyond :max-connections are still served, but their flow records may be evicted.
-            List<Conversation> beyond = Crowd.open(room, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT));
-            int answered = 0;
-            for (Conversation conversation : beyond) {
-                answered += conversation.ask().equals("web1") ? 1 : 0;
-            }
-
-            long counted = weir.verdict("table_full");
-            assertThat(counted).isPositive();
-            for (Conversation conversation : inside) {
-                assertThat(conversation.ask()).isEqualTo("web1");
-            }
-            Proof.say(
-                    "a table for %d connections: %d more were answered beside it, %d packets counted as table_full, and all"
-                            + " %d inside live",
-                    room, answered, counted, room);
-            inside.forEach(Conversation::close);
-            beyond.forEach(Conversation::close);
+        startEmptyInTcMode();
+        long before = weir.verdict("table_full");
+        List<Conversation> inside =
+                new ArrayList<>(Crowd.open(ROOM, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)));
+        for (Conversation conversation : inside) {
+            conversation.ask();
         }
+        // Connections beyond :max-connections are still served, but their flow records may be evicted.
+        List<Conversation> beyond = Crowd.open(ROOM, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT));
+        int answered = 0;
+        for (Conversation conversation : beyond) {
+            answered += conversation.ask().equals("web1") ? 1 : 0;
+        }
+
+        long counted = weir.verdict("table_full") - before;
+        assertThat(counted).isPositive();
+        for (Conversation conversation : inside) {
+            assertThat(conversation.ask()).isEqualTo("web1");
+        }
+        Proof.say(
+                "a table for %d connections: %d more were answered beside it, %d packets counted as table_full, and all"
+                        + " %d inside live",
+                ROOM, answered, counted, ROOM);
+        inside.forEach(Conversation::close);
+        beyond.forEach(Conversation::close);
     }
 }
