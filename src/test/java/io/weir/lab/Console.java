@@ -1,10 +1,14 @@
 package io.weir.lab;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.weir.model.Endpoint;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.stream.StreamSupport;
 
@@ -12,6 +16,8 @@ import java.util.stream.StreamSupport;
 record Console(Host host) {
 
     private static final ObjectMapper JSON = new ObjectMapper();
+    private static final int PORT = 8081;
+    private static final int TIMEOUT_MS = (int) Await.LONG.toMillis();
 
     JsonNode get(String path) {
         return call("GET", path, "");
@@ -29,15 +35,26 @@ record Console(Host host) {
         return call("DELETE", path, "");
     }
 
-    /** Sends a request, which must succeed. */
+    /**
+     * Sends a request, which must succeed. Single quotes in the path are ignored. This uses a plain socket, because the
+     * JDK's HTTP clients would reuse a connection to the same address on another host.
+     */
     private JsonNode call(String method, String path, String body) {
-        String data = body.isEmpty() ? "" : " -H 'Content-Type: application/json' -d '" + body + "'";
-        String answer = host.run("curl -gsS --fail-with-body --max-time " + Await.LONG.toSeconds() + " -X " + method
-                + data + " http://127.0.0.1:8081/api/v1/" + path);
-        try {
-            return JSON.readTree(answer);
+        String request = method + " /api/v1/" + path.replace("'", "");
+        String headers = "Host: 127.0.0.1:" + PORT + "\r\nContent-Length: " + body.getBytes(UTF_8).length + "\r\n"
+                + (body.isEmpty() ? "" : "Content-Type: application/json\r\n");
+        try (Socket socket = host.in(SocketChannel::open).socket()) {
+            socket.connect(new InetSocketAddress("127.0.0.1", PORT), TIMEOUT_MS);
+            socket.setSoTimeout(TIMEOUT_MS);
+            // An HTTP/1.0 response is not chunked, and ends when the server closes the connection.
+            socket.getOutputStream().write((request + " HTTP/1.0\r\n" + headers + "\r\n" + body).getBytes(UTF_8));
+            String response = new String(socket.getInputStream().readAllBytes(), UTF_8);
+            if (!response.startsWith("HTTP/1.1 2")) {
+                throw new IllegalStateException(request + " failed: " + response);
+            }
+            return JSON.readTree(response.substring(response.indexOf("\r\n\r\n")));
         } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+            throw new IllegalStateException(request + " failed: " + failed, failed);
         }
     }
 

@@ -92,7 +92,7 @@ class PoolTest {
                 .write(
                         "denied",
                         IntStream.range(0, 100_000)
-                                .mapToObj(n -> "%d.%d.%d.0/24\n".formatted(20 + (n >> 16), n >> 8 & 255, n & 255))
+                                .mapToObj(n -> (20 + (n >> 16)) + "." + (n >> 8 & 255) + "." + (n & 255) + ".0/24\n")
                                 .collect(Collectors.joining("", "# scanners\n", client + "\n")));
     }
 
@@ -200,7 +200,7 @@ class PoolTest {
         List<Conversation> held = List.of(open(8009), open(8009), open(8009));
         assertThat(held.stream().map(PoolTest::server)).containsExactlyInAnyOrder("web1", "web1", "web2");
         for (Conversation idle : held) {
-            String question = "'explain?client=%s:%d&vip=%s:8009'"
+            String question = "explain?client=%s:%d&vip=%s:8009"
                     .formatted(Site.CLIENT_V4, idle.local().getPort(), Site.VIP_V4);
             Await.until(
                     "the flow is silent",
