@@ -1,6 +1,7 @@
 package io.weir.lab;
 
 import io.weir.lab.Site.Frames;
+import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -30,6 +31,7 @@ final class ControlSite implements AutoCloseable {
 
     private final List<Backend> servers = new ArrayList<>();
     private int services;
+    private Program node;
 
     private ControlSite(Site site, Weir weir, int portOffset) {
         this.portOffset = portOffset;
@@ -47,14 +49,23 @@ final class ControlSite implements AutoCloseable {
         ControlSite control = with(servers);
         int[] weights = IntStream.generate(() -> 100 / servers).limit(servers).toArray();
         try {
-            control.weir
-                    .begin(control.config(control.targets(weights), proxy, settings))
-                    .await(line -> line.contains(" ready: "));
+            control.run(control.config(control.targets(weights), proxy, settings));
             return control;
         } catch (AssertionError | RuntimeException failed) {
             control.close();
             throw failed;
         }
+    }
+
+    /** Starts the node, and waits until it forwards packets. */
+    void run(String config) {
+        node = weir.begin(config);
+        node.await(line -> line.contains(" ready: "));
+    }
+
+    /** The process that {@link #run} started last. */
+    Program node() {
+        return node;
     }
 
     /** Prepares the site without starting the node. */
@@ -105,6 +116,11 @@ final class ControlSite implements AutoCloseable {
                             :default-target [%s] %s}]
                  :settings {:pin-path "%s" :admin-api {:enabled true} :closing-timeout-sec 1 %s}}
                 """.formatted(Site.VIP_V4, Site.PORT + portOffset, targets, proxy, weir.pins(), settings);
+    }
+
+    /** Formats another configuration for this node. The admin API stays enabled, as a reload cannot disable it. */
+    String config(Desired desired) {
+        return weir.text(desired).replace(":admin-api {:enabled false", ":admin-api {:enabled true");
     }
 
     Site site() {

@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.Endpoint;
 import io.weir.testing.Browser;
-import io.weir.testing.BrowserTest;
 import io.weir.testing.Chromedriver;
-import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -15,12 +13,16 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
 /** Tests the dashboard of a node under real traffic. The browser runs on the node's host. */
-@LabTest
-@BrowserTest
-class DashboardLabTest {
+abstract class DashboardScenarios {
 
     private static final String HEALTH = ":recovery-step-sec 1 :drain-check-interval-ms 100 :health-check-enabled true"
             + " :health-check-defaults {:interval-ms 1000 :timeout-ms 500 :unhealthy-threshold 1 :healthy-threshold 1}";
+
+    private final ControlSite shared;
+
+    DashboardScenarios(ControlSite shared) {
+        this.shared = shared;
+    }
 
     private record On(Host host) implements Chromedriver.Place {
         @Override
@@ -36,27 +38,31 @@ class DashboardLabTest {
 
     @Test
     void the_dashboard_shows_live_rates_a_pending_drain_and_a_failed_server() throws IOException {
-        try (ControlSite control = ControlSite.start(2, "", HEALTH);
-                Browser browser = Browser.open(new On(control.site().balancer()));
+        ControlSite control = shared.withNewService(2, "", HEALTH);
+        try (Browser browser = Browser.open(new On(control.site().balancer()));
                 Crowding _ = new Crowding(control)) {
             browser.look(1440, 900, false);
             browser.go("http://127.0.0.1:8081/");
             browser.await(
                     "connections come in", "/[1-9].* \\/s/.test(document.querySelector('.tile .value')?.innerText)");
 
-            drainOneThatHasAConnection(control, browser);
+            Endpoint drained = drainOneThatHasAConnection(control, browser);
             browser.await("the drain is complete", "document.querySelector('#drains').innerText.includes('drained')");
             browser.click("#drain-list button");
             browser.click("#confirm-yes");
             browser.await("no drain is left", "!document.querySelector('#drains').checkVisibility()");
 
-            control.site().server(2).close();
+            control.server(2).close();
             browser.await("its death is told", "document.querySelector('#problems').innerText.includes('refused')");
             browser.await("it is out", "document.querySelector('#target-table').innerText.includes('Unhealthy')");
             browser.click("#events summary");
             browser.click("#path summary");
             assertThat(browser.text("#target-table")).contains(": connection refused", "took over from unhealthy");
-            assertThat(browser.text("#event-list")).contains("drain started", "drain completed", "target unhealthy");
+            assertThat(browser.text("#event-list"))
+                    .contains(
+                            "drain started " + drained,
+                            "drain completed " + drained,
+                            "target unhealthy " + control.target(2));
             assertThat(browser.text("#path-facts")).contains("front", "Flow table");
             browser.keep("lab");
             assertThat(browser.complaints()).isEmpty();
@@ -66,9 +72,9 @@ class DashboardLabTest {
         }
     }
 
-    private static void drainOneThatHasAConnection(ControlSite control, Browser browser) throws IOException {
+    private static Endpoint drainOneThatHasAConnection(ControlSite control, Browser browser) throws IOException {
         try (Conversation conversation = control.open()) {
-            Endpoint target = control.site().serverV4(conversation.ask().equals("web1") ? 1 : 2);
+            Endpoint target = control.target(conversation.ask().equals("web1") ? 1 : 2);
             browser.run(
                     "[...document.querySelectorAll('#target-table tbody tr')]"
                             + ".find(row => row.innerText.includes(arguments[0])).querySelector('button').click()",
@@ -80,6 +86,7 @@ class DashboardLabTest {
                             + " && document.querySelector('#drain-list').innerText.includes('1 connection left')");
             browser.keep("lab-drain");
             assertThat(conversation.ask()).startsWith("web");
+            return target;
         }
     }
 
@@ -94,10 +101,9 @@ class DashboardLabTest {
         Crowding(ControlSite control) {
             clients = Thread.ofPlatform().start(() -> {
                 while (!ended) {
-                    control.ask(8);
-                    LockSupport.parkNanos(
-                            // this test checks the page, so a connection that fails on a busy machine does not matter
-                            PAUSE_NANOS);
+                    // This test checks the page, so a connection that fails on a busy machine does not matter.
+                    control.ask();
+                    LockSupport.parkNanos(PAUSE_NANOS);
                 }
             });
         }

@@ -2,36 +2,24 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.testing.LabTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Tests that health checks detect servers that die, hang or send invalid answers. */
-@LabTest
-class HealthTest {
+abstract class HealthScenarios {
 
     private static final int INTERVAL_MS = 1000;
     private static final int TIMEOUT_MS = 500;
     private static final int THRESHOLD = 2;
 
-    private static ControlSite shared;
+    private final ControlSite shared;
 
-    @BeforeAll
-    static void start() {
-        shared = ControlSite.start(2, "", "");
-    }
-
-    @AfterAll
-    static void stop() {
-        if (shared != null) {
-            shared.close();
-        }
+    HealthScenarios(ControlSite shared) {
+        this.shared = shared;
     }
 
     private static String settings(String more) {
@@ -97,26 +85,27 @@ class HealthTest {
         ControlSite control =
                 shared.withNewService(2, "", checks.replace(":recovery-step-sec 1", ":recovery-step-sec 0"));
         Console console = control.console();
-        Nginx.serve(control.site().serverHost(1));
-        Program nginx = Nginx.serve(control.site().serverHost(2));
-        isWell(control);
+        try (Program _ = Nginx.serve(control.site().serverHost(1));
+                Program nginx = Nginx.serve(control.site().serverHost(2))) {
+            isWell(control);
 
-        Path sick = Nginx.sicken(control.site().serverHost(2));
-        assertThat(control.askUntilWeightsAre(100, 0)).isZero();
-        assertThat(console.reason(2)).contains("unhealthy: HTTP 500");
-        assertThat(control.ask(50)).isEqualTo(Map.of("web1", 50));
-        Files.delete(sick);
-        isWell(control);
+            Path sick = Nginx.sicken(control.site().serverHost(2));
+            assertThat(control.askUntilWeightsAre(100, 0)).isZero();
+            assertThat(console.reason(2)).contains("unhealthy: HTTP 500");
+            assertThat(control.ask(50)).isEqualTo(Map.of("web1", 50));
+            Files.delete(sick);
+            isWell(control);
 
-        Nginx.signal("STOP", nginx);
-        control.askUntilWeightsAre(100, 0);
-        assertThat(console.reason(2)).startsWith("unhealthy: connected, but no");
-        Nginx.signal("CONT", nginx);
-        isWell(control);
+            Nginx.signal("STOP", nginx);
+            control.askUntilWeightsAre(100, 0);
+            assertThat(console.reason(2)).startsWith("unhealthy: connected, but no");
+            Nginx.signal("CONT", nginx);
+            isWell(control);
 
-        Nginx.signal("KILL", nginx);
-        control.askUntilWeightsAre(100, 0);
-        assertThat(console.reason(2)).isEqualTo("unhealthy: connection refused");
+            Nginx.signal("KILL", nginx);
+            control.askUntilWeightsAre(100, 0);
+            assertThat(console.reason(2)).isEqualTo("unhealthy: connection refused");
+        }
         Proof.say("an nginx was left alone for HTTP 500, while it hung, and when it was killed");
     }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.weir.lab.Site.Frames;
 import io.weir.model.AccessLog;
 import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
@@ -13,7 +12,6 @@ import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.Target;
-import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -23,12 +21,13 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the access log of a running node with curl downloads and UDP datagrams. */
-@LabTest
-class AccessLogTest {
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class AccessLogScenarios {
 
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int MEGABYTE = 1 << 20;
@@ -36,26 +35,31 @@ class AccessLogTest {
     private static final Settings.Timeouts SHORT = new Settings.Timeouts(
             Duration.ofSeconds(300), Duration.ofSeconds(1), Duration.ofSeconds(30), Duration.ofSeconds(1));
 
-    private static Site site;
-    private static Path log;
+    private final ControlSite shared;
+    private final Site site;
+    private final Path log;
+    private Program nginx;
 
-    @BeforeAll
-    static void run() {
-        site = Site.twoArm(1, Frames.WHOLE);
-        log = site.lab().file("logs").resolve("access.log");
-        Nginx.serve(site.serverHost(1));
-        Desired web = site.desired(settings(), 100);
-        new Weir(site.balancer(), "weir")
-                .run(new Desired(
-                        List.of(
-                                files("files", Site.VIP_V4, site.serverV4(1)),
-                                files("files6", Site.VIP_V6, site.serverV6(1)),
-                                web.proxies().get(0),
-                                web.proxies().get(1)),
-                        web.settings()));
+    AccessLogScenarios(ControlSite shared) {
+        this.shared = shared;
+        this.site = shared.site();
+        this.log = site.lab().file("logs").resolve("access.log");
     }
 
-    private static Settings settings() {
+    /** No other test uses these proxy names, so the log has no lines about other connections under them. */
+    @BeforeAll
+    void enableLog() {
+        site.cables().forEach(Link::withoutOffloads);
+        nginx = Nginx.serve(site.serverHost(1));
+        List<Proxy> proxies = List.of(
+                files("download", Site.VIP_V4, site.serverV4(1)),
+                files("download6", Site.VIP_V6, site.serverV6(1)),
+                Site.proxy("datagrams", Site.VIP_V4, Site.group(site::serverV4, 100)),
+                Site.proxy("datagrams6", Site.VIP_V6, Site.group(site::serverV6, 100)));
+        shared.weir().reconfigure(shared.config(new Desired(proxies, settings())));
+    }
+
+    private Settings settings() {
         Settings plain = Settings.DEFAULT.withTimeouts(SHORT);
         ControlPlane control = plain.control();
         return plain.withControl(new ControlPlane(
@@ -78,17 +82,25 @@ class AccessLogTest {
     }
 
     @AfterAll
-    static void close() {
-        site.close();
+    void restoreSite() {
+        site.cables().forEach(Link::withOffloads);
+        nginx.close();
     }
 
     @ParameterizedTest
-    @CsvSource({Site.VIP_V4 + ", files, web, 20", Site.VIP_V6 + ", files6, web6, 40"})
+    @CsvSource({Site.VIP_V4 + ", download, datagrams, 20", Site.VIP_V6 + ", download6, datagrams6, 40"})
     void a_tcp_download_and_a_udp_exchange_are_each_logged_with_their_byte_counts(
             String vip, String files, String web, int header) throws Exception {
         Nginx.Asset asset = Nginx.asset(site.lab(), "asset", 1);
         String host = vip.contains(":") ? "[" + vip + "]" : vip;
         site.client().run("curl -sf -o /dev/null http://" + host + ":" + Nginx.PORT + "/" + asset.name());
+        String question = "question";
+        int answer;
+        try (Conversation talk = Conversation.udp(site.client(), vip, Site.PORT)) {
+            answer = talk.exchange(question).length();
+            assertThat(talk.exchange(question)).hasSize(answer);
+        }
+
         JsonNode download = line(files);
         assertThat(download.path("protocol").asText()).isEqualTo("tcp");
         assertThat(download.path("vip").asText()).isEqualTo(host + ":" + Nginx.PORT);
@@ -98,12 +110,6 @@ class AccessLogTest {
         assertThat(download.path("bytes-to-client").asInt()).isBetween(MEGABYTE, MEGABYTE + MEGABYTE / 10);
         assertThat(download.path("packets-to-target").asInt()).isPositive();
 
-        String question = "question";
-        int answer;
-        try (Conversation talk = Conversation.udp(site.client(), vip, Site.PORT)) {
-            answer = talk.exchange(question).length();
-            assertThat(talk.exchange(question)).hasSize(answer);
-        }
         JsonNode datagrams = line(web);
         assertThat(datagrams.path("protocol").asText()).isEqualTo("udp");
         assertThat(datagrams.path("ended").asText()).isEqualTo("timeout");
@@ -132,7 +138,7 @@ class AccessLogTest {
     private List<JsonNode> lines() {
         try {
             return Files.exists(log)
-                    ? Files.readAllLines(log).stream().map(AccessLogTest::parse).toList()
+                    ? Files.readAllLines(log).stream().map(AccessLogScenarios::parse).toList()
                     : List.of();
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);

@@ -2,12 +2,10 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.lab.Site.Frames;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
-import io.weir.testing.LabTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,41 +13,52 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Tests reloading a node's configuration file under traffic. The tests share one node. The test that sends a burst of
- * reload signals runs last. Otherwise a delayed signal could make the node load the next test's file too early.
+ * Tests reloading a node's configuration file under traffic. The test that sends a burst of reload signals runs last.
+ * Otherwise a delayed signal could make the node load the next test's file too early.
  */
-@LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-class ReloadTest {
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class ReloadScenarios {
 
     private static final int FILES_PORT = 81;
     private static final int STORM = 50;
 
-    private static Site site;
-    private static Weir weir;
-    private static Program node;
+    private final ControlSite shared;
+    private final Site site;
+    private final Weir weir;
+    private final List<Program> nginxServers = new ArrayList<>();
+
+    ReloadScenarios(ControlSite shared) {
+        this.shared = shared;
+        this.site = shared.site();
+        this.weir = shared.weir();
+    }
 
     @BeforeAll
-    static void run() {
-        site = Site.twoArm(2, Frames.OFFLOADED);
-        List.of(1, 2).forEach(number -> Nginx.serve(site.serverHost(number)));
-        weir = new Weir(site.balancer(), "weir");
-        node = weir.run(desired(50, 50));
+    void startNginx() {
+        List.of(1, 2).forEach(number -> nginxServers.add(Nginx.serve(site.serverHost(number))));
+    }
+
+    @BeforeEach
+    void useEqualWeights() {
+        weir.reconfigure(config(50, 50));
     }
 
     @AfterAll
-    static void close() {
-        site.close();
+    void stopNginx() {
+        nginxServers.forEach(Program::close);
     }
 
     /** Returns a configuration with these weights. The weights apply to both the test servers and nginx. */
-    private static Desired desired(int... weights) {
+    private String config(int... weights) {
         Desired names = site.desired(Settings.DEFAULT, weights);
         List<Proxy> proxies = new ArrayList<>(names.proxies());
         proxies.add(Site.proxy(
@@ -61,11 +70,7 @@ class ReloadTest {
                             return new Endpoint(server.address(), server.zone(), Nginx.PORT);
                         },
                         weights)));
-        return new Desired(proxies, names.settings());
-    }
-
-    private Program.End reload(Desired desired) {
-        return weir.reload(weir.text(desired));
+        return shared.config(new Desired(proxies, names.settings()));
     }
 
     private Map<String, Integer> answers() {
@@ -85,20 +90,20 @@ class ReloadTest {
                 IntStream.of(1, 2).map(number -> number == own ? 100 : 0).toArray();
         int[] onlyOther = IntStream.of(onlyOwn).map(weight -> 100 - weight).toArray();
 
-        Program.End changed = reload(desired(90, 10));
+        Program.End changed = weir.reload(config(90, 10));
         assertThat(changed.status()).as(changed.toString()).isZero();
         assertThat(changed.output()).hasSize(6).allMatch(line -> line.contains(".weight: 50 -> "));
         download.allow(16L << 20);
 
-        assertThat(reload(desired(onlyOwn)).status()).isZero();
+        weir.reconfigure(config(onlyOwn));
         assertThat(answers()).containsOnlyKeys("web" + own);
         download.allow(16L << 20);
 
-        assertThat(reload(desired(onlyOther)).status()).isZero();
+        weir.reconfigure(config(onlyOther));
         assertThat(answers()).containsOnlyKeys("web" + (3 - own));
         download.allow(16L << 20);
 
-        Program.End refused = weir.reload(weir.text(desired(50, 50)).replaceFirst(":weight 50", ":weight 70000"));
+        Program.End refused = weir.reload(config(50, 50).replaceFirst(":weight 50", ":weight 70000"));
         assertThat(refused.status()).isEqualTo(2);
         assertThat(refused.errors()).singleElement().asString().contains(".edn:", "default-target", "70000");
         assertThat(answers()).containsOnlyKeys("web" + (3 - own)).containsValue(40);
@@ -112,19 +117,18 @@ class ReloadTest {
     @Test
     @Order(2)
     void a_burst_of_reload_signals_applies_the_last_file_and_loses_no_connection() {
-        weir.reconfigure(weir.text(desired(50, 50)));
         for (int signal = 1; signal <= STORM; signal++) {
-            weir.write(weir.text(desired(signal, 100 - signal)));
-            site.balancer().run("kill -HUP " + node.pid());
+            weir.write(config(signal, 100 - signal));
+            site.balancer().run("kill -HUP " + shared.node().pid());
             if (signal % 10 == 0) {
                 answers();
             }
         }
-        weir.write(weir.text(desired(100, 0)));
-        Program.End last = reload(desired(100, 0));
+        weir.write(config(100, 0));
+        Program.End last = weir.reload(config(100, 0));
 
         assertThat(last.status()).as(last.toString()).isZero();
         assertThat(answers()).containsOnlyKeys("web1").containsValue(40);
-        assertThat(node.isAlive()).isTrue();
+        assertThat(shared.node().isAlive()).isTrue();
     }
 }

@@ -3,33 +3,21 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.Endpoint;
-import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Tests draining a target while clients are connected. */
-@LabTest
-class DrainTest {
+abstract class DrainScenarios {
 
     private static final int MANY = 24;
 
-    private static ControlSite shared;
+    private final ControlSite shared;
 
-    @BeforeAll
-    static void start() {
-        shared = ControlSite.start(2, "", "");
-    }
-
-    @AfterAll
-    static void stop() {
-        if (shared != null) {
-            shared.close();
-        }
+    DrainScenarios(ControlSite shared) {
+        this.shared = shared;
     }
 
     @Test

@@ -2,36 +2,25 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.testing.LabTest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests rate limits with real connections. */
-@LabTest
-class RateLimitTest {
+abstract class RateLimitScenarios {
 
     private static final int BURST = 5;
     private static final int COMING = 40;
 
-    private static ControlSite control;
     private static int clientNumber = 100;
 
-    @BeforeAll
-    static void start() {
-        control = ControlSite.start(1, "", "");
-    }
+    private final ControlSite control;
 
-    @AfterAll
-    static void stop() {
-        if (control != null) {
-            control.close();
-        }
+    RateLimitScenarios(ControlSite shared) {
+        this.control = shared.withNewService(1, "", "");
     }
 
     /** Gives each test its own client address, whose token bucket is still full. */
@@ -43,7 +32,8 @@ class RateLimitTest {
     }
 
     @AfterEach
-    void removeLimits() {
+    void removeLimitsAndRoute() {
+        control.site().client().run("ip route del " + Site.VIP_V4);
         write("");
         control.console().post("reload", "");
     }
@@ -94,7 +84,7 @@ class RateLimitTest {
         assertThat(control.ask(COMING)).isEqualTo(Map.of("web1", COMING));
     }
 
-    private static void write(String settings) {
+    private void write(String settings) {
         control.weir().write(control.config(control.targets(100), "", settings));
     }
 
@@ -104,7 +94,7 @@ class RateLimitTest {
      * @param begun when the limit was set, or earlier
      * @return how many were answered
      */
-    private static int requireLimited(long begun) {
+    private int requireLimited(long begun) {
         Map<String, Integer> answers = control.ask(COMING);
         int answered = answers.getOrDefault("web1", 0);
         long seconds = Duration.ofNanos(System.nanoTime() - begun).toSeconds() + 1;

@@ -1,0 +1,110 @@
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.admin.metrics.Exposition;
+import io.weir.model.Endpoint;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+/** Tests the Prometheus metrics of a node under traffic. */
+abstract class ScrapeScenarios {
+
+    private static final int CONNECTIONS = 300;
+    private static final int SCRAPES = 3;
+    private static final String METRICS = ":metrics {:enabled true}";
+
+    private final ControlSite shared;
+    private final ControlSite control;
+
+    ScrapeScenarios(ControlSite shared) {
+        this.shared = shared;
+        this.control = shared.withNewService(2, "", METRICS);
+    }
+
+    /** Returns the metrics without those of earlier tests' targets, which disappear when their connections end. */
+    private Exposition scrape() {
+        Exposition all = Exposition.parse(control.site().balancer().run("curl -sSf http://127.0.0.1:9090/metrics"));
+        String port = control.target(1).portText();
+        List<Exposition.Sample> own = all.samples().stream()
+                .filter(sample -> sample.labels().getOrDefault("target_port", port).equals(port))
+                .toList();
+        return new Exposition(own, all.types(), all.helps());
+    }
+
+    /** Opens connections until the metrics were scraped often enough. Returns the number of answers per server. */
+    private SortedMap<String, Integer> connect(AtomicInteger scrapes) {
+        SortedMap<String, Integer> all = new TreeMap<>();
+        do {
+            Crowd.ask(CONNECTIONS, control::open)
+                    .forEach((server, answers) -> all.merge(server, answers, Integer::sum));
+        } while (scrapes.get() < SCRAPES);
+        return all;
+    }
+
+    /** Scrapes the metrics until the traffic ends, and checks that no counter decreases. */
+    private void watch(CompletableFuture<?> traffic, AtomicInteger scrapes) {
+        try {
+            Exposition before = scrape();
+            while (!traffic.isDone()) {
+                Exposition now = scrape();
+                for (String counter : List.of("lb_new_connections_total", "lb_bytes_total", "lb_packets_total")) {
+                    assertThat(now.sum(counter)).isGreaterThanOrEqualTo(before.sum(counter));
+                }
+                before = now;
+                scrapes.incrementAndGet();
+            }
+        } finally {
+            scrapes.addAndGet(SCRAPES); // stops the clients even if a check has failed
+        }
+    }
+
+    private double opened(Exposition text, int server) {
+        return text.value("lb_new_connections_total", of("web", server));
+    }
+
+    private String[] of(String proxy, int server) {
+        Endpoint target = control.target(server);
+        return new String[] {"proxy_name", proxy, "target_ip", target.scopedAddress(), "target_port", target.portText()};
+    }
+
+    private String[] directed(int server, String direction) {
+        Endpoint target = control.target(server);
+        return new String[] {"target_ip", target.scopedAddress(), "target_port", target.portText(), "direction", direction};
+    }
+
+    @Test
+    void counters_match_client_traffic_during_the_traffic_and_after_a_restart() {
+        AtomicInteger scrapes = new AtomicInteger();
+        CompletableFuture<SortedMap<String, Integer>> traffic = CompletableFuture.supplyAsync(() -> connect(scrapes));
+        watch(traffic, scrapes);
+        SortedMap<String, Integer> answers = traffic.join();
+
+        Exposition after = scrape();
+        Proof.say("%d scrapes while servers answered %s", scrapes.get() - SCRAPES, answers);
+        for (int server = 1; server <= 2; server++) {
+            assertThat(opened(after, server)).isEqualTo((double) answers.getOrDefault(Site.name(server), 0));
+            // Each connection sends at least 4 packets: SYN, ACK, the request, and FIN or RST. It also receives an
+            // answer that contains the server's name.
+            assertThat(after.value("lb_packets_total", directed(server, "forward")))
+                    .isGreaterThanOrEqualTo(4 * opened(after, server));
+            assertThat(after.value("lb_bytes_total", directed(server, "reverse")))
+                    .isGreaterThan(40 * opened(after, server));
+            assertThat(after.value("lb_backend_health", of("web", server))).isEqualTo(1);
+        }
+        assertThat(after.value("lb_xdp_mode", "interface", "front", "mode", control.weir().attachedAs("front")))
+                .isEqualTo(1);
+        assertThat(after.value("lb_table_capacity", "table", "flows")).isEqualTo(200_000);
+
+        shared.node().stop();
+        shared.run(control.config(control.targets(50, 50), "", METRICS));
+        Exposition restarted = scrape();
+        assertThat(opened(restarted, 1)).isEqualTo(opened(after, 1));
+        assertThat(opened(restarted, 2)).isEqualTo(opened(after, 2));
+        assertThat(restarted.sum("lb_bytes_total")).isGreaterThanOrEqualTo(after.sum("lb_bytes_total"));
+    }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.testing.BrowserTest;
+import io.weir.testing.LabTest;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.ClassOrderer;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestClassOrder;
+
+/**
+ * Runs several groups of tests on one node, because starting a node takes longer than most of the tests. Each nested
+ * class loads the configuration that it needs, and undoes its changes to the network. To run one group, use {@code
+ * ./weir test 'SharedNodeTest$Drains'}.
+ */
+@LabTest
+@TestClassOrder(ClassOrderer.OrderAnnotation.class)
+class SharedNodeTest {
+
+    private static ControlSite shared;
+
+    @BeforeAll
+    static void start() {
+        shared = ControlSite.start(2, CircuitScenarios.breaker(1000), ":recovery-step-sec 0");
+    }
+
+    @AfterAll
+    static void stop() {
+        if (shared != null) {
+            shared.close();
+        }
+    }
+
+    /** Tests a circuit breaker that is enabled from the start. JUnit runs this before the nested classes. */
+    @Test
+    void the_circuit_breaker_closes_after_trial_connections_to_a_recovered_server_succeed() {
+        shared.server(2).resets(true);
+        try {
+            shared.askUntilWeightsAre(100, 0);
+        } finally {
+            shared.server(2).resets(false);
+        }
+
+        shared.askUntilWeightsAre(50, 50);
+
+        assertThat(shared.console().get("circuits").path(1).path("state").asText())
+                .isEqualTo("closed");
+        assertThat(shared.ask(100)).containsKeys("web1", "web2").doesNotContainKey(ControlSite.NOBODY);
+    }
+
+    @Nested
+    class AccessLog extends AccessLogScenarios {
+        AccessLog() {
+            super(shared);
+        }
+    }
+
+    @Nested
+    class Circuits extends CircuitScenarios {
+        Circuits() {
+            super(shared);
+        }
+    }
+
+    @Nested
+    @BrowserTest
+    class Dashboard extends DashboardScenarios {
+        Dashboard() {
+            super(shared);
+        }
+    }
+
+    @Nested
+    class Drains extends DrainScenarios {
+        Drains() {
+            super(shared);
+        }
+    }
+
+    @Nested
+    class Health extends HealthScenarios {
+        Health() {
+            super(shared);
+        }
+    }
+
+    @Nested
+    class RateLimits extends RateLimitScenarios {
+        RateLimits() {
+            super(shared);
+        }
+    }
+
+    @Nested
+    class Scrapes extends ScrapeScenarios {
+        Scrapes() {
+            super(shared);
+        }
+    }
+
+    @Nested
+    class Top extends TopScenarios {
+        Top() {
+            super(shared);
+        }
+    }
+
+    /** Runs last, because a delayed reload signal could disturb another test. */
+    @Nested
+    @Order(Integer.MAX_VALUE)
+    class Reloads extends ReloadScenarios {
+        Reloads() {
+            super(shared);
+        }
+    }
+}

@@ -1,0 +1,57 @@
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@code weir top} in a pseudo-terminal that script(1) provides. */
+abstract class TopScenarios {
+
+    private final ControlSite shared;
+
+    TopScenarios(ControlSite shared) {
+        this.shared = shared;
+    }
+
+    @Test
+    void weir_top_responds_to_keys_and_restores_the_terminal() {
+        ControlSite control = shared.withNewService(1, "", "");
+        String top = String.join(" ", control.weir().words("top", "--interval", "0.2"));
+        String session = "stty rows 9 cols 60; echo; echo before $(stty -g); " + top
+                + "; echo ended with $?; echo after $(stty -g)";
+
+        // the terminal buffers the keys until the program reads them
+        List<String> shown = control.site()
+                .balancer()
+                .run("printf artbq | TERM=xterm script -qec '" + session + "' /dev/null")
+                .lines()
+                .toList();
+
+        String page = String.join("\n", shown);
+        assertThat(page)
+                .contains(
+                        "\u001b[?1049h",
+                        "by active",
+                        "by active, reversed",
+                        "by target",
+                        "by bytes",
+                        "\u001b[?1049l")
+                .contains("0 B/s to targets")
+                .contains("ended with 0");
+        assertThat(modes("after", shown)).isEqualTo(modes("before", shown));
+        assertThat(page.substring(page.indexOf("\u001b[H"), page.indexOf("\u001b[?1049l"))
+                        .split("\n|\u001b\\[H"))
+                .anyMatch(line -> line.contains("web    " + control.target(1)))
+                .allMatch(line ->
+                        line.replaceAll("\u001b\\[[?0-9;]*[a-zA-Z]", "").length() <= 60);
+    }
+
+    private static String modes(String when, List<String> shown) {
+        return shown.stream()
+                .filter(line -> line.startsWith(when + " "))
+                .findFirst()
+                .orElseThrow()
+                .substring(when.length());
+    }
+}
