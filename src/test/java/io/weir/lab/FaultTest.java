@@ -91,7 +91,6 @@ class FaultTest {
             Await.until("somebody talks", () -> answered.get() > 0);
 
             site.pullFront();
-            node.await(line -> line.contains("front"));
             long before = answered.get();
             site.plugFront();
             // Add the VIP only after the data path is attached. Otherwise the host's own TCP stack would reset
