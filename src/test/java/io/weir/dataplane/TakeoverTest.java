@@ -116,6 +116,26 @@ class TakeoverTest {
     }
 
     @Test
+    void a_start_finishes_an_interrupted_migration_and_then_applies_a_new_connection_limit() throws Exception {
+        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
+            lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
+                    .close();
+            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+            List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE, Step.COPIED));
+            killAfter(killedAfter, lab.settings().withMaxConnections(2000));
+            assertThat(new PinDirectory(lab.pins()).sets().isInterrupted()).isTrue();
+
+            Settings settings = lab.settings().withMaxConnections(3000);
+            restart(settings, killedAfter);
+
+            try (BpfMap flows = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
+                assertThat(Sizes.of(settings).of(MapShape.FLOWS))
+                        .contains(flows.info().maxEntries());
+            }
+        }
+    }
+
+    @Test
     void a_flow_is_counted_and_expires_normally_if_it_opens_during_an_upgrade() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.NATIVE, TrafficLab.VIP, TrafficLab.TARGET))

@@ -46,8 +46,13 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
         pins.sets().tidy();
         Sizes sizes = Sizes.of(settings);
         if (pins.sets().isInterrupted()) {
-            // Finish an interrupted migration to new maps at the existing sizes. The second load then resizes the maps.
-            load(pins, settings, Set.of(), record, how).close();
+            // Finish an interrupted migration to new maps at the existing sizes. A second load resizes the maps.
+            LoadedPrograms finished = load(pins, settings, Set.of(), record, how);
+            if (finished.objects().maps().entrySet().stream()
+                    .noneMatch(map -> hasOtherSize(map.getKey(), map.getValue(), sizes))) {
+                return finished;
+            }
+            finished.close();
         }
         return load(pins, settings, replaced(pins, sizes), record, how);
     }
@@ -90,7 +95,7 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
         Set<String> replaced = new HashSet<>();
         Map<String, BpfMap> own = pins.sets().own().map(MapSets::open).orElse(Map.of());
         own.forEach((name, map) -> {
-            if (sizes.of(name).filter(size -> size != map.info().maxEntries()).isPresent()) {
+            if (hasOtherSize(name, map, sizes)) {
                 replaced.add(name);
             }
         });
@@ -111,6 +116,10 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
                     MapShape.SHADOW_OWNERS));
         }
         return replaced;
+    }
+
+    private static boolean hasOtherSize(String name, BpfMap map, Sizes sizes) {
+        return sizes.of(name).filter(size -> size != map.info().maxEntries()).isPresent();
     }
 
     @Override
