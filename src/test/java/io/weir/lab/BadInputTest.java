@@ -16,8 +16,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -29,19 +30,30 @@ import org.junit.jupiter.params.provider.EnumSource;
 @LabTest
 class BadInputTest {
 
-    private Site site;
-    private Weir weir;
-    private List<String> before;
+    private static Site site;
+    private static Path xdpProgram;
+    private static int tests;
 
-    @BeforeEach
-    void build() {
+    private final Weir weir = new Weir(site.balancer(), "weir" + ++tests);
+    private List<String> before = Traces.of(site.balancer());
+
+    @BeforeAll
+    static void build() throws IOException {
         site = Site.twoArm(1, Frames.WHOLE);
-        weir = new Weir(site.balancer(), "weir");
-        before = Traces.of(site.balancer());
+        xdpProgram = Files.write(site.lab().file("other.o"), Clang.object("""
+                #include <linux/bpf.h>
+                #include <bpf/bpf_helpers.h>
+                SEC("xdp") int somebody_else(struct xdp_md *context) { return XDP_PASS; }
+                """));
     }
 
     @AfterEach
-    void close() {
+    void removeXdpProgram() {
+        site.balancer().run("ip link set front xdpgeneric off; ip link set front xdpdrv off");
+    }
+
+    @AfterAll
+    static void close() {
         site.close();
     }
 
@@ -52,7 +64,9 @@ class BadInputTest {
                         List.of("setpriv", "--inh-caps=-all", "--bounding-set=-all"), "run", "-c", config.toString())
                 .end();
 
-        refused(end, 4, "CAP_NET_ADMIN");
+        refused(end, 4, "weir: run: CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, even for root: ");
+        assertThat(end.errors()).hasSize(1);
+        assertThat(end.output()).isEmpty();
         nothingIsLeft();
     }
 
@@ -72,15 +86,9 @@ class BadInputTest {
 
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "AUTO"})
-    void weir_run_reports_an_existing_xdp_program_and_does_not_replace_it(XdpMode mode) throws IOException {
-        Path program = site.lab().file("other.o");
-        Files.write(program, Clang.object("""
-                #include <linux/bpf.h>
-                #include <bpf/bpf_helpers.h>
-                SEC("xdp") int somebody_else(struct xdp_md *context) { return XDP_PASS; }
-                """));
+    void weir_run_reports_an_existing_xdp_program_and_does_not_replace_it(XdpMode mode) {
         String how = mode == XdpMode.GENERIC ? "xdpgeneric" : "xdpdrv";
-        site.balancer().run("ip link set front " + how + " obj " + program + " sec xdp");
+        site.balancer().run("ip link set front " + how + " obj " + xdpProgram + " sec xdp");
         before = Traces.of(site.balancer());
 
         Program node = weir.begin(site.desired(Settings.DEFAULT.withXdpMode(mode), 100));
@@ -90,7 +98,7 @@ class BadInputTest {
             node.await(line -> line.contains(" ready: "));
             assertThat(weir.attachedAs("front")).isEqualTo("tc");
             node.stop();
-            weir.detach();
+            weir.directly(pinned -> pinned.detach(false));
         } else {
             refused(node.end(), 1, "front already has an XDP program", "which is not weir's");
         }
@@ -105,7 +113,9 @@ class BadInputTest {
         Path elsewhere = site.lab().file("pins");
         Path config = write(site.desired(Settings.DEFAULT.withPinPath(elsewhere), 100));
 
-        refused(weir.start(List.of(), "run", "-c", config.toString()).end(), 1, elsewhere.toString());
+        Program.End end = weir.start(List.of(), "run", "-c", config.toString()).end();
+
+        refused(end, 1, elsewhere + " does not lie in a BPF file system");
         assertThat(elsewhere).doesNotExist();
         nothingIsLeft();
     }
@@ -150,25 +160,12 @@ class BadInputTest {
         nothingIsLeft();
     }
 
-    @Test
-    void a_second_node_on_the_same_pin_path_is_refused_and_the_first_keeps_running() {
-        weir.run(site.desired(Settings.DEFAULT, 100));
-
-        refused(
-                weir.begin(site.desired(Settings.DEFAULT, 100)).end(),
-                1,
-                weir.pins().toString());
-
-        assertThat(Crowd.ask(20, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)))
-                .containsEntry("web1", 20);
-    }
-
     private Path write(Desired desired) {
         return site.lab().write("config.edn", ConfigText.of(desired));
     }
 
     /** Asserts the exit status, a single error line that contains all {@code names}, and no stack trace. */
-    private static void refused(Program.End end, int status, String... names) {
+    static void refused(Program.End end, int status, String... names) {
         List<String> complaints =
                 end.errors().stream().filter(line -> line.startsWith("weir: ")).toList();
         assertThat(complaints).as(end.toString()).hasSize(1);

@@ -10,6 +10,8 @@ import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
 import io.weir.model.Target;
+import io.weir.node.host.PinLock;
+import io.weir.node.reload.ReloadRecord;
 import io.weir.testing.LabTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +29,7 @@ class DetachTest {
 
     @ParameterizedTest(name = "{0}, after {1}")
     @CsvSource({"TC, SIGTERM", "TC, kill -9", "NATIVE, kill -9", "GENERIC, SIGTERM"})
-    void detach_leaves_no_program_map_pin_qdisc_or_sysctl(XdpMode mode, String end) throws Exception {
+    void detach_leaves_no_program_map_pin_qdisc_sysctl_or_runtime_file(XdpMode mode, String end) throws Exception {
         try (Site site = Site.twoArm(2, mode == XdpMode.NATIVE ? Frames.WHOLE : Frames.OFFLOADED)) {
             site.balancer().run("sysctl -qw net.ipv4.ip_forward=0 net.ipv6.conf.all.forwarding=0");
             List<String> before = Traces.of(site.balancer());
@@ -38,13 +40,15 @@ class DetachTest {
                 conversation.ask();
             }
             List<String> during = Traces.of(site.balancer());
-            Traces.Numbers numbers = Traces.under(weir.pins());
-            assertThat(numbers.maps()).hasSizeGreaterThan(10);
-            assertThat(numbers.programs()).isNotEmpty();
+            KernelIds ids = KernelIds.under(weir.pins());
+            assertThat(ids.maps()).hasSizeGreaterThan(10);
+            assertThat(ids.programs()).isNotEmpty();
             assertThat(during).isNotEqualTo(before);
 
             if (end.equals("kill -9")) {
                 node.kill();
+                assertThat(ReloadRecord.configuration(ReloadRecord.of(weir.pins())))
+                        .isRegularFile();
             } else {
                 node.stop();
             }
@@ -52,19 +56,22 @@ class DetachTest {
             List<String> said = weir.detach();
 
             assertThat(weir.pins()).doesNotExist();
+            String labName = weir.pins().getParent().getFileName().toString();
+            assertThat(site.balancer().run("ls -AR /run/weir"))
+                    .doesNotContain(labName, String.valueOf(PinLock.position(weir.pins())));
             assertThat(Traces.of(site.balancer())).containsExactlyElementsOf(before);
-            Await.until(
-                    "nothing is left of " + numbers, () -> numbers.remaining().isEmpty());
+            Await.until("nothing is left of " + ids, ids::areFreed);
             Proof.say(
                     "%s, after %s: detach took off %d maps, %d programs and %d links, and restored %d lines of settings",
                     mode,
                     end,
-                    numbers.maps().size(),
-                    numbers.programs().size(),
-                    numbers.links().size(),
+                    ids.maps().size(),
+                    ids.programs().size(),
+                    ids.links().size(),
                     during.stream().filter(line -> !before.contains(line)).count());
             assertThat(said).isNotEmpty();
-            assertThat(weir.detach()).containsExactly("nothing is attached under " + weir.pins());
+            List<String> saidAgain = weir.directly(pinned -> pinned.detach(false));
+            assertThat(saidAgain).isEmpty();
             open.forEach(Conversation::close);
         }
     }
@@ -93,6 +100,7 @@ class DetachTest {
             site.balancer().run("ip addr del " + Site.VIP_V6 + "/128 dev front");
             assertThat(weir.detach()).isNotEmpty();
             assertThat(weir.pins()).doesNotExist();
+            assertThat(weir.detach()).containsExactly("nothing is attached under " + weir.pins());
         }
     }
 

@@ -1,0 +1,154 @@
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.lab.Site.Frames;
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/** Tests commands, signals and second processes against one node that runs with {@code --watch}. */
+@LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class RunningNodeTest {
+
+    private static Site site;
+    private static Weir weir;
+    private static String pins;
+    private static String file;
+    private static Program node;
+
+    @BeforeAll
+    static void start() {
+        site = Site.twoArm(1, Frames.OFFLOADED);
+        weir = new Weir(site.balancer(), "weir");
+        pins = weir.pins().toString();
+        file = site.lab().write("weir.edn", config("")).toString();
+        site.balancer().run("chmod 600 " + file); // avoids a warning about the API key
+        node = weir.start(List.of(), "run", file, "--watch");
+        node.await(line -> line.contains(" ready: "));
+    }
+
+    @AfterEach
+    void restoreConfiguration() {
+        if (node.isAlive()) {
+            weir.reconfigure(config(""));
+        }
+    }
+
+    @AfterAll
+    static void close() {
+        site.close();
+    }
+
+    @Test
+    @Order(1) // later reloads log the same line
+    void sighup_reloads_the_configuration_file() {
+        site.balancer().run("kill -HUP " + node.pid());
+        awaitLog("reload (SIGHUP): nothing has changed");
+    }
+
+    @Test
+    @Order(2) // later tests cause warnings in the node's log
+    void a_second_node_on_the_same_pin_path_or_interfaces_is_refused_and_the_first_keeps_running() {
+        Weir other = new Weir(site.balancer(), "other");
+        Program.End sameInterface =
+                other.begin(config("").replace(pins, other.pins().toString())).end();
+        assertThat(sameInterface.status()).isEqualTo(1);
+        assertThat(sameInterface.output()).isEmpty();
+        assertThat(sameInterface.errors().stream().filter(line -> !line.contains(" INFO ")))
+                .singleElement()
+                .asString()
+                .startsWith("weir: interface front is held by the data path under " + pins + ": ");
+        assertThat(other.pins()).doesNotExist();
+
+        BadInputTest.refused(
+                end("run", "-c", file), 1, "another weir runs on " + pins + " (process ", "stop it first");
+
+        assertThat(node.errors()).noneMatch(line -> line.contains("WARN") || line.contains("ERROR"));
+        assertThat(Crowd.ask(20, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)))
+                .containsEntry("web1", 20);
+    }
+
+    @Test
+    void the_check_command_previews_a_change_and_the_reload_command_reports_the_result() throws IOException {
+        Path next = site.lab().write("weir.edn.new", config("").replace(":port 8080", ":port 9090"));
+        String added = "proxies[web].default-target[10.80.1.2:9090]: none -> ";
+        assertThat(weir.ask("check", "--diff", "-c", next.toString())).anyMatch(line -> line.contains(added));
+
+        Files.move(next, Path.of(file), StandardCopyOption.REPLACE_EXISTING);
+        awaitLog(added);
+        awaitLog("reload (the file has changed): 2 changes");
+        assertThat(weir.ask("status")).anyMatch(line -> line.contains("10.80.1.2:9090"));
+        assertThat(end("reload", "--pin-path", pins))
+                .isEqualTo(new Program.End(0, List.of("nothing has changed"), List.of()));
+
+        weir.write(config(":max-connections 5 :udp-timeout-sec 7"));
+        awaitLog("settings.max-connections: cannot change while weir runs");
+        BadInputTest.refused(
+                end("reload", "--pin-path", pins),
+                2,
+                "weir.edn:5: settings.max-connections: cannot change while weir runs");
+    }
+
+    @Test
+    void commands_warn_about_a_damaged_config_file_and_still_reach_the_running_node() {
+        weir.write("{:proxies [");
+
+        Program.End drain = end("drain", "10.80.1.3:81", "-c", file);
+        assertThat(drain.status()).as("%s", drain).isZero();
+        assertThat(drain.errors()).singleElement().asString().startsWith("weir: warning: " + file + ":1: ");
+
+        Program.End mistyped = end("status", "-c", file + "x");
+        assertThat(mistyped.status()).as("%s", mistyped).isEqualTo(2);
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE) // stops the node
+    void the_data_path_stays_attached_after_sigterm_until_the_detach_command_runs() {
+        node.stop();
+        assertThat(weir.pins()).isDirectory();
+
+        List<String> withOwnSys = List.of("ip", "netns", "exec", site.balancer().namespace());
+        BadInputTest.refused(
+                weir.start(withOwnSys, "status", "--pin-path", pins).end(),
+                3,
+                "the data path under " + pins + " is hidden here",
+                "nsenter --net=/run/netns/");
+        assertThat(String.join("\n", weir.ask("status", "-v"))).contains("front", "192.0.2.80:80", "10.80.1.2:8080");
+
+        weir.detach();
+        assertThat(weir.pins()).doesNotExist();
+        BadInputTest.refused(end("status", "--pin-path", pins), 3, "nothing is pinned under " + pins);
+        BadInputTest.refused(end("reload", "--pin-path", pins), 3, "no weir runs on " + pins);
+    }
+
+    private static void awaitLog(String text) {
+        node.await(line -> line.contains(text));
+    }
+
+    private static Program.End end(String... arguments) {
+        return weir.start(List.of(), arguments).end();
+    }
+
+    private static String config(String settings) {
+        return """
+                {:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}
+                            :default-target {:ip "10.80.1.2" :port 8080}}
+                           {:name "pair" :listen {:interfaces ["front"] :address "192.0.2.80" :port 81}
+                            :default-target [{:ip "10.80.1.2" :port 81 :weight 50} {:ip "10.80.1.3" :port 81 :weight 50}]}]
+                 :settings {:pin-path "%s" %s
+                            :protect-targets true :admin-api {:enabled true :port 9000 :api-key "correct-horse"}}}
+                """.formatted(pins, settings);
+    }
+}
