@@ -89,8 +89,7 @@ class OutliveTest {
     }
 
     private void reload(Desired desired) {
-        Program.End end = weir.reload(weir.text(desired));
-        assertThat(end.status()).as(end.toString()).isZero();
+        weir.reconfigure(weir.text(desired));
     }
 
     private void restart(Desired desired) {

@@ -11,6 +11,10 @@ import org.junit.jupiter.api.Test;
 @LabTest
 class WithoutNftTest {
 
+    /** Also drops the capabilities for loading BPF programs, so that {@code weir check} skips its slow test load. */
+    private static final List<String> WITHOUT_NFT =
+            List.of("setpriv", "--bounding-set=-sys_admin,-bpf", "--inh-caps=-all", "env", "PATH=/usr/bin");
+
     @Test
     void weir_check_warns_of_exposed_backends_unless_the_forward_chain_drops_by_default() {
         try (Lab lab = new Lab()) {
@@ -24,9 +28,8 @@ class WithoutNftTest {
                                 :default-target {:ip "10.0.0.1" :port 80}}]}
                     """).toString();
             Weir weir = new Weir(lb, "lb");
-            Supplier<String> check = () -> String.join(
-                    "\n",
-                    weir.start(List.of("env", "PATH=/usr/bin"), "check", file).finish());
+            Supplier<String> check = () ->
+                    String.join("\n", weir.start(WITHOUT_NFT, "check", file).finish());
 
             lb.run("nft 'add table ip t; add chain ip t in { type filter hook input priority 0; policy drop; };"
                     + " add chain ip t on { type filter hook forward priority 0; }'");
