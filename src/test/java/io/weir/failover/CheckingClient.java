@@ -47,6 +47,11 @@ public final class CheckingClient implements AutoCloseable {
         ask("hold " + connections);
     }
 
+    /** Closes the connections that {@link #hold} has opened. */
+    public void release() {
+        ask("release");
+    }
+
     /** Opens this many new connections each second; 0 to stop. */
     public void openEach(int connections) {
         ask("open " + connections);

@@ -85,6 +85,7 @@ public final class Connections {
             return CheckingClient.DONE
                     + switch (words[0]) {
                         case "hold" -> hold(Integer.parseInt(words[1]));
+                        case "release" -> release();
                         case "open" -> openEach(Integer.parseInt(words[1]));
                         case "mark" -> order(() -> survey.mark(held, young, System.nanoTime()));
                         case "struck" -> struck(Instant.parse(words[1]));
@@ -178,6 +179,13 @@ public final class Connections {
             return vacant.isEmpty() && held.stream().allMatch(Talk::isSettled);
         });
         return true;
+    }
+
+    private boolean release() {
+        return order(() -> {
+            held.forEach(Talk::end);
+            return true;
+        });
     }
 
     private boolean openEach(int connections) {

@@ -32,6 +32,7 @@ public final class Drill implements AutoCloseable {
     private final BackgroundProcess server;
     private final CheckingClient client;
     private Place master = Place.ONE;
+    private boolean hasVrrp;
     private int perSecond;
     private int burst;
 
@@ -67,6 +68,15 @@ public final class Drill implements AutoCloseable {
 
     /** Starts all nodes. The first one has the VIPs. */
     public Drill(String prefix, int hosts, Node.Maker maker) {
+        this(prefix, hosts, maker, true);
+    }
+
+    /** Starts only the load balancers. No node has the VIPs until {@link #startVrrp} is called. */
+    public static Drill withoutVrrp(String prefix, int hosts, Node.Maker maker) {
+        return new Drill(prefix, hosts, maker, false);
+    }
+
+    private Drill(String prefix, int hosts, Node.Maker maker, boolean withVrrp) {
         this.rack = new Rack(prefix, hosts);
         try {
             this.directory = Files.createTempDirectory(Leftovers.ownName(prefix) + "-drill");
@@ -77,9 +87,9 @@ public final class Drill implements AutoCloseable {
                 nodes.put(place, Node.on(rack, place, directory, maker));
                 nodes.get(place).balancer().start();
             }
-            nodes.get(master).keepalived().start();
-            nodes.get(master).keepalived().await("Entering MASTER STATE");
-            rack.others(master).forEach(place -> nodes.get(place).keepalived().start());
+            if (withVrrp) {
+                startVrrp();
+            }
             awaitPeers();
             this.client = CheckingClient.start(rack);
         } catch (IOException failed) {
@@ -89,6 +99,16 @@ public final class Drill implements AutoCloseable {
             nodes.values().forEach(Node::close);
             rack.close();
             throw failed;
+        }
+    }
+
+    /** Starts keepalived on all nodes, so that the first node gets the VIPs. Later calls do nothing. */
+    public void startVrrp() {
+        if (!hasVrrp) {
+            nodes.get(master).keepalived().start();
+            nodes.get(master).keepalived().await("Entering MASTER STATE");
+            rack.others(master).forEach(place -> nodes.get(place).keepalived().start());
+            hasVrrp = true;
         }
     }
 

@@ -209,7 +209,7 @@ public final class Rack implements AutoCloseable {
     }
 
     /** Undoes {@link #spread}: traffic in both directions again goes through the VRRP master. */
-    void gather() {
+    public void gather() {
         in(CLIENT, "ip route del " + VIP + "; ip -6 route del " + VIP6);
         in(BACKEND, "ip route replace default via " + GATEWAY + "; ip -6 route replace default via " + GATEWAY6);
     }

@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.failover;
 
+import io.weir.cli.ExitCode;
+import io.weir.cli.commands.Cli;
+import io.weir.cli.local.LocalServices;
 import io.weir.failover.Rack.Place;
+import io.weir.linux.NetworkNamespace;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.BuiltProgram;
 import io.weir.testing.DirectCommands;
 import io.weir.testing.Leftovers;
 import io.weir.testing.Run;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,8 +63,10 @@ public final class RoutedCluster implements AutoCloseable {
                 others.add(DrillServer.start(rack, backend));
             }
             if (mode.equals("dsr")) {
+                String file = configuration(Place.ONE).toString();
                 for (String proxy : List.of("web", "web-v6")) {
-                    String script = weir(Place.ONE, "backend", proxy).split("# The same at each boot")[0];
+                    String script = runInProcess(Place.ONE, "backend", proxy, "-c", file)
+                            .split("# The same at each boot")[0];
                     List.of(Rack.BACKEND, Rack.SECOND_BACKEND).forEach(backend -> rack.in(backend, script));
                 }
             }
@@ -94,7 +102,7 @@ public final class RoutedCluster implements AutoCloseable {
                 .map(other -> " --peer " + other.address())
                 .collect(Collectors.joining());
         rack.in(place.role(), "sysctl -qw net.ipv4.ip_forward=0 net.ipv6.conf.all.forwarding=0");
-        run(
+        runInProcess(
                 place,
                 ("setup --yes --mode %s --etc %s --vip %s --vip %s --port %d -t 10.0.0.1 -t 10.0.0.2 -t 2001:db8:1::1 -t 2001:db8:1::2"
                                 + " --bgp 192.0.2.1 --bgp 2001:db8::1%s")
@@ -146,20 +154,30 @@ public final class RoutedCluster implements AutoCloseable {
                 .toList();
     }
 
-    private String run(Place place, String... arguments) {
-        return rack.in(
-                place.role(),
-                words(place, arguments).stream().map(word -> "'" + word + "'").collect(Collectors.joining(" ")));
+    /** Runs a weir command that only reads and writes files, without starting a JVM. Returns its output. */
+    private String runInProcess(Place place, String... arguments) {
+        StringWriter output = new StringWriter();
+        PrintWriter out = new PrintWriter(output);
+        int status;
+        try {
+            status = NetworkNamespace.run(
+                    rack.path(place.role()), () -> new Cli(new LocalServices(), out, out).run(arguments));
+        } catch (Exception failed) {
+            throw new IllegalStateException(failed);
+        }
+        if (status != ExitCode.DONE) {
+            throw new IllegalStateException("weir " + arguments[0] + " failed: " + output);
+        }
+        return output.toString();
     }
 
     /** Runs a weir command with the node's configuration file. On failure, the exception contains the output. */
     public String weir(Place place, String... arguments) {
-        return run(
-                place,
-                Stream.concat(
-                                Stream.of(arguments),
-                                Stream.of("-c", configuration(place).toString()))
-                        .toArray(String[]::new));
+        return rack.in(
+                place.role(),
+                Stream.concat(words(place, arguments).stream(), Stream.of("-c", configuration(place)))
+                        .map(word -> "'" + word + "'")
+                        .collect(Collectors.joining(" ")));
     }
 
     /** Starts the node, and its BIRD if that is not running yet. */

@@ -1,7 +1,9 @@
 package io.weir.failover;
 
 import io.weir.cli.CommandFailure;
+import io.weir.cli.PinnedNode;
 import io.weir.failover.Rack.Place;
+import io.weir.node.host.ReadyFile;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.BuiltProgram;
 import io.weir.testing.DirectCommands;
@@ -57,15 +59,24 @@ public final class WeirBalancer implements Balancer {
 
     /** Like {@link #inFullNat}, but routes every connection by SNI to a second port of the backends. */
     public static WeirBalancer byName(Rack rack, Place place, Path files) {
-        return new WeirBalancer(
-                rack,
-                place,
-                files,
-                text -> fullNat(text)
-                        .replaceAll(
-                                ":default-target \\[\"([^\"]*):[0-9]+\"",
-                                ":sni-routes [{:sni-hostname \"" + Wire.NAME + "\" :target \"$1:" + Rack.PORT
-                                        + "\"}] $0"));
+        return new WeirBalancer(rack, place, files, WeirBalancer::sniRoutes);
+    }
+
+    /** Reloads a running balancer with the configuration of {@link #byName}. */
+    public void reloadByName() {
+        try {
+            Files.writeString(file, sniRoutes(configuration()));
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+        DirectCommands.run(rack.path(place.role()), pins, PinnedNode::reload);
+    }
+
+    private static String sniRoutes(String text) {
+        return fullNat(text)
+                .replaceAll(
+                        ":default-target \\[\"([^\"]*):[0-9]+\"",
+                        ":sni-routes [{:sni-hostname \"" + Wire.NAME + "\" :target \"$1:" + Rack.PORT + "\"}] $0");
     }
 
     private static String fullNat(String text) {
@@ -116,7 +127,8 @@ public final class WeirBalancer implements Balancer {
         daemon = Optional.of(
                 BackgroundProcess.start(rack.path(place.role()), BuiltProgram.words("run", "-c", file.toString())));
         daemon.get().await(line -> line.contains(" ready: "));
-        await("it is ready", () -> Run.status(EXAMPLES.resolve("weir-ready").toString(), pins.toString()) == 0);
+        String script = EXAMPLES.resolve("weir-ready").toString();
+        await("it is ready", () -> ReadyFile.isReady(pins) && Run.status(script, pins.toString()) == 0);
     }
 
     @Override
@@ -127,6 +139,12 @@ public final class WeirBalancer implements Balancer {
     private boolean isInSync(int alive) {
         return metrics()
                 .containsAll(List.of("lb_cluster_nodes_total{state=\"alive\"} " + alive, "lb_cluster_in_sync 1"));
+    }
+
+    /** Compares this node's state with its peers', and returns whether they agree in time. */
+    public boolean synchronize() {
+        return rack.in(place.role(), "curl -s -X POST http://127.0.0.1:8081/api/v1/cluster/sync")
+                .contains("\"success\":true");
     }
 
     /**

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.failover.Blow;
 import io.weir.failover.Drill;
 import io.weir.failover.Drill.Result;
-import io.weir.failover.Node;
 import io.weir.failover.Rack;
 import io.weir.failover.WeirBalancer;
 import io.weir.testing.LabTest;
@@ -19,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests an HA pair in full NAT mode. keepalived moves the NAT source addresses together with the VIPs. The backend has
- * no default gateway.
+ * no default gateway. {@link PairTest} runs the same scenario with SNI routes.
  */
 @LabTest
 class FullNatPairTest {
@@ -28,45 +27,41 @@ class FullNatPairTest {
     private static final int CONNECTIONS = 100;
 
     @Test
-    void sni_connections_survive_the_failure_of_their_host() {
-        outlive(WeirBalancer::byName, Rack.PORT);
-    }
-
-    @Test
     @Tag("slow")
     void plain_tcp_connections_survive_the_failure_of_their_node() {
-        outlive(WeirBalancer::inFullNat, Rack.BACKEND_PORT);
+        Leftovers.ofTheDead(PREFIX);
+        try (Drill drill = new Drill(PREFIX, 2, WeirBalancer::inFullNat)) {
+            assertConnectionsSurviveFailure(drill, Rack.BACKEND_PORT);
+        }
     }
 
-    private static void outlive(Node.Maker maker, int port) {
-        Leftovers.ofTheDead(PREFIX);
-        try (Drill drill = new Drill(PREFIX, 2, maker)) {
-            drill.rack().in(Rack.BACKEND, "ip -4 route del default; ip -6 route del default");
-            drill.client().hold(CONNECTIONS);
-            Set<Integer> first = sourcePorts(drill, port);
-            // Replication is asynchronous, and a busy host may not have sent the newest connections yet.
-            WeirBalancer backup = (WeirBalancer) drill.node(Rack.Place.TWO).balancer();
-            Await.until("the backup has all connections", () -> backup.held() >= CONNECTIONS);
+    /** Opens connections to this port of the backend, and kills the first node, which must be the master. */
+    static void assertConnectionsSurviveFailure(Drill drill, int port) {
+        drill.rack().in(Rack.BACKEND, "ip -4 route del default; ip -6 route del default");
+        drill.client().hold(CONNECTIONS);
+        Set<Integer> first = sourcePorts(drill, port);
+        // Replication is asynchronous, and a busy host may not have sent the newest connections yet.
+        WeirBalancer backup = (WeirBalancer) drill.node(Rack.Place.TWO).balancer();
+        Await.until("the backup has all connections", () -> backup.held() >= CONNECTIONS && backup.synchronize());
 
-            Result result = drill.strike(Blow.KILL, Duration.ofMillis(500));
-            assertThat(result.outcome().failures()).isEmpty();
-            assertThat(result.outcome().survivors()).isEqualTo(CONNECTIONS);
+        Result result = drill.strike(Blow.KILL, Duration.ofMillis(500));
+        assertThat(result.outcome().failures()).isEmpty();
+        assertThat(result.outcome().survivors()).isEqualTo(CONNECTIONS);
 
-            drill.client().hold(2 * CONNECTIONS);
-            Set<Integer> second = sourcePorts(drill, port);
-            second.removeAll(first);
-            assertThat(first)
-                    .as("the share of the first node")
-                    .hasSizeGreaterThan(CONNECTIONS / 2)
-                    .allMatch(one -> one % 2 == 0);
-            assertThat(second)
-                    .as("the share of the second")
-                    .hasSizeGreaterThan(CONNECTIONS / 2)
-                    .allMatch(one -> one % 2 == 1);
-            Proof.say(
-                    "full NAT: %d connections live, VIPs on the other node after %.0f ms",
-                    CONNECTIONS, result.movedMillis());
-        }
+        drill.client().hold(2 * CONNECTIONS);
+        Set<Integer> second = sourcePorts(drill, port);
+        second.removeAll(first);
+        assertThat(first)
+                .as("the share of the first node")
+                .hasSizeGreaterThan(CONNECTIONS / 2)
+                .allMatch(one -> one % 2 == 0);
+        assertThat(second)
+                .as("the share of the second")
+                .hasSizeGreaterThan(CONNECTIONS / 2)
+                .allMatch(one -> one % 2 == 1);
+        Proof.say(
+                "full NAT: %d connections live, VIPs on the other node after %.0f ms",
+                CONNECTIONS, result.movedMillis());
     }
 
     /**

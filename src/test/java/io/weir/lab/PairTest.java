@@ -15,6 +15,7 @@ import io.weir.testing.LabTest;
 import io.weir.testing.Leftovers;
 import io.weir.testing.Run;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -25,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Tests an HA pair that runs the example configuration files. keepalived moves the VIPs while a client checks every
- * byte of its connections.
+ * Tests an HA pair that runs the example configuration files. Traffic moves between the nodes while a client checks
+ * every byte of its connections. The first test moves it by ECMP, before keepalived is started.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -35,19 +36,51 @@ class PairTest {
     private static final String PREFIX = "weirpair";
     private static final int CONNECTIONS = 100;
     private static final Duration WATCH = Duration.ofMillis(500);
+    private static final Duration ECMP_WATCH = Duration.ofSeconds(1);
 
     private static Drill drill;
 
     @BeforeAll
     static void start() {
         Leftovers.ofTheDead(PREFIX);
-        drill = new Drill(PREFIX, 2, WeirBalancer::new);
+        drill = Drill.withoutVrrp(PREFIX, 2, WeirBalancer::new);
     }
 
     @AfterAll
     static void stop() {
         if (drill != null) {
             drill.close();
+        }
+    }
+
+    @Test
+    @Order(0)
+    void with_ecmp_any_node_can_forward_any_packet_of_a_connection() {
+        Rack rack = drill.rack();
+        WeirBalancer one = weir(Place.ONE);
+        WeirBalancer two = weir(Place.TWO);
+        rack.spread(Place.ONE);
+        try {
+            drill.client().hold(CONNECTIONS);
+            Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
+            List<String> seen = new ArrayList<>();
+            seen.add(move("to the other one alone", () -> rack.spread(Place.TWO)));
+            // Keep sending, so that node one gives up its flows. It does so only when node two has seen a packet of
+            // the flow at least two seconds after node one's last packet.
+            Await.until("the first node has given them up", () -> {
+                drill.client().mark();
+                allAnswer();
+                return one.held() == CONNECTIONS;
+            });
+            seen.add(move("spread over both", () -> rack.spread(Place.ONE, Place.TWO)));
+            seen.add(move("spread anew", () -> rack.spread(Place.TWO, Place.ONE)));
+            // ECMP hashes each direction separately, so a flow's requests and replies can reach different nodes.
+            // Each node therefore receives packets of its peer's flows, and takes those flows over.
+            Await.until("both nodes have taken over", () -> one.promoted() > 0 && two.promoted() > 0);
+            Proof.say("%d connections: %s", CONNECTIONS, String.join("; ", seen));
+            closeConnections();
+        } finally {
+            rack.gather();
         }
     }
 
@@ -62,7 +95,7 @@ class PairTest {
     @Test
     @Order(2)
     void killing_and_restarting_the_JVM_loses_no_packet_and_moves_no_VIP() {
-        drill.client().hold(CONNECTIONS);
+        holdConnections();
         long lost = Resent.forNeed(drill.rack());
         drill.client().mark();
         kill(drill.node(Place.ONE).balancer().processes());
@@ -81,7 +114,7 @@ class PairTest {
     @Test
     @Order(3)
     void the_VIPs_on_the_client_and_server_networks_move_when_keepalived_is_killed() {
-        drill.client().hold(CONNECTIONS);
+        holdConnections();
         Result result = drill.strike(Blow.KILL, WATCH);
         assertAllLive(result.outcome());
         assertThat(drill.rack().in(Place.TWO.role(), "ip -o addr"))
@@ -100,7 +133,7 @@ class PairTest {
     @Test
     @Order(4)
     void connections_survive_a_planned_switchover() {
-        drill.client().hold(CONNECTIONS);
+        holdConnections();
         Result result = drill.strike(Blow.PLANNED, WATCH);
         assertAllLive(result.outcome());
         drill.recover();
@@ -113,7 +146,8 @@ class PairTest {
     @Test
     @Order(5)
     void detaching_the_vrrp_master_moves_the_VIPs_to_the_peer_only_with_the_force_option() {
-        WeirBalancer weir = (WeirBalancer) drill.node(Place.ONE).balancer();
+        drill.startVrrp();
+        WeirBalancer weir = weir(Place.ONE);
         weir.end();
         assertThat(weir.detach()).isEqualTo(1);
         assertThat(ready(Place.ONE)).isEqualTo("ready");
@@ -129,12 +163,10 @@ class PairTest {
     @Test
     @Order(6)
     void the_standby_command_moves_the_VIPs_to_the_peer_only_if_the_peer_is_in_service() {
-        WeirBalancer one = (WeirBalancer) drill.node(Place.ONE).balancer();
-        WeirBalancer two = (WeirBalancer) drill.node(Place.TWO).balancer();
-        Await.until(
-                "the first node is the backup",
-                () -> one.metrics().contains("lb_vip_role{instance=\"clients\",role=\"backup\"} 1"));
-        drill.client().hold(CONNECTIONS);
+        WeirBalancer one = weir(Place.ONE);
+        WeirBalancer two = weir(Place.TWO);
+        awaitBackup(Place.ONE);
+        holdConnections();
         drill.client().mark();
         try {
             assertThat(two.command("standby")).isZero();
@@ -153,6 +185,55 @@ class PairTest {
         assertThat(ready(Place.TWO)).isEqualTo("ready");
     }
 
+    /** Runs last, because it changes the configuration and does not restart the failed node. */
+    @Test
+    @Order(7)
+    void sni_connections_in_full_nat_survive_the_failure_of_their_host() {
+        drill.startVrrp();
+        closeConnections();
+        drill.rack().places().forEach(place -> weir(place).reloadByName());
+        awaitBackup(Place.TWO);
+
+        FullNatPairTest.assertConnectionsSurviveFailure(drill, Rack.PORT);
+    }
+
+    private static WeirBalancer weir(Place place) {
+        return (WeirBalancer) drill.node(place).balancer();
+    }
+
+    private static void holdConnections() {
+        drill.startVrrp();
+        drill.client().hold(CONNECTIONS);
+    }
+
+    /** Waits until both ends have closed, so that a later test does not count retransmissions of these connections. */
+    private static void closeConnections() {
+        drill.client().release();
+        Await.until(
+                "all connections are closed",
+                () -> Stream.of(Rack.CLIENT, Rack.BACKEND)
+                        .allMatch(role -> drill.rack().in(role, "ss -Htn").isBlank()));
+    }
+
+    private static void awaitBackup(Place place) {
+        Await.until(
+                place.role() + " is the backup",
+                () -> weir(place).metrics().contains("lb_vip_role{instance=\"clients\",role=\"backup\"} 1"));
+    }
+
+    private static String move(String what, Runnable move) {
+        drill.client().mark();
+        move.run();
+        return "%s, longest stall %.0f ms"
+                .formatted(what, allAnswer().of(Group.BUSY).stall(1));
+    }
+
+    private static Outcome allAnswer() {
+        Outcome outcome = drill.client().survey(ECMP_WATCH, Await.LONG);
+        assertAllLive(outcome);
+        return outcome;
+    }
+
     /** Sends a request to the second node's admin API, and returns the answer. */
     private static String ask(String path) {
         return drill.rack().in(Place.TWO.role(), "curl -s http://127.0.0.1:8081/api/v1/" + path);
@@ -160,8 +241,7 @@ class PairTest {
 
     /** The output of the readiness check that keepalived runs. */
     private static String ready(Place place) {
-        WeirBalancer weir = (WeirBalancer) drill.node(place).balancer();
-        return Run.shell("cluster-config/weir-ready " + weir.pins() + " || true")
+        return Run.shell("cluster-config/weir-ready " + weir(place).pins() + " || true")
                 .strip();
     }
 

@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.testing.LabTest;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/**
+ * Tests the state that two nodes in full NAT mode share: connection counts, persistence and the choice of a backup
+ * target. Each test has its own proxies and servers. The tests are ordered, because the third kills the first node.
+ */
+@LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class PairStateTest {
+
+    private static final int LIMITED = 5432;
+    private static final int STORED = 8001;
+    private static final int DATABASE = 8002;
+    private static final int LIMIT = 6;
+
+    private static Lab lab;
+    private static Switch lan;
+    private static Host client;
+    private static Host first;
+    private static Host second;
+    private static Program firstNode;
+    private static long readyAt;
+
+    @BeforeAll
+    static void start() {
+        lab = new Lab();
+        lan = new Switch(lab);
+        client = lan.addHost("client", 10);
+        first = lan.addHost("lb1", 1);
+        second = lan.addHost("lb2", 2);
+        lab.writeKey("keyring");
+        firstNode = new Weir(first, "lb1").begin(config(1, ""));
+        List.of(firstNode, new Weir(second, "lb2").begin(config(2, "")))
+                .forEach(node -> node.await(line -> line.contains(" ready: ")));
+        readyAt = System.nanoTime();
+    }
+
+    @AfterAll
+    static void stop() {
+        lab.close();
+    }
+
+    @Test
+    @Order(1)
+    void the_node_that_gains_the_vip_takes_over_idle_connections_from_a_running_peer() throws IOException {
+        LimitedService service = LimitedService.start("idle", 31, "192.0.2.81");
+        List<Conversation> idle = List.of(service.connect(), service.connect());
+        service.awaitOpen(first, 2);
+
+        service.moveVip(first, second);
+        service.awaitOpen(second, 2);
+        Await.until("the former master has given them up", () -> service.established(first) == 0);
+        for (Conversation conversation : idle) {
+            assertThat(conversation.seen().server()).isEqualTo("server");
+        }
+        idle.forEach(Conversation::close);
+        service.awaitOpen(second, 0);
+    }
+
+    @Test
+    @Order(2)
+    void after_failover_closed_connections_are_not_counted_even_if_close_events_were_lost() throws IOException {
+        LimitedService service = LimitedService.start("closing", 32, "192.0.2.82");
+        Conversation kept = service.connect();
+        List<Conversation> unreported = List.of(service.connect(), service.connect());
+        for (int i = 0; i < 2 * LIMIT; i++) {
+            service.connect().close();
+            service.awaitOpen(first, 3);
+        }
+        awaitSync();
+        first.run("nft 'add table inet cut; add chain inet cut in { type filter hook input priority 0; };"
+                + " add chain inet cut out { type filter hook output priority 0; };"
+                + " add rule inet cut in ip saddr 192.0.2.2 drop; add rule inet cut out ip daddr 192.0.2.2 drop'");
+        unreported.forEach(Conversation::close);
+        service.awaitOpen(first, 1);
+        service.moveVip(first, second);
+
+        Await.until("the second node has claimed the flows", () -> service.count(second, "") > 2 * LIMIT);
+        assertThat(service.established(second)).isBetween(1, 3);
+        service.awaitOpen(second, 1);
+        List<Conversation> later = new ArrayList<>(List.of(kept));
+        while (later.size() < LIMIT) {
+            later.add(service.connect());
+        }
+        assertThat(kept.seen().server()).isEqualTo("server");
+
+        later.forEach(Conversation::close);
+        service.awaitOpen(second, 0);
+        assertThat(service.established(first)).isEqualTo(1);
+        first.run("nft delete table inet cut");
+        service.awaitOpen(first, 0);
+    }
+
+    /** The client simulates a failover by switching to the second node's address. */
+    @Test
+    @Order(3)
+    void both_nodes_share_session_persistence_and_the_switch_to_a_backup_target() throws IOException {
+        List<Host> servers = List.of(lan.addHost("web1", 21), lan.addHost("web2", 22));
+        servers.forEach(
+                server -> List.of(STORED, DATABASE).forEach(port -> Backend.start(server, server.role(), port)));
+        serve("""
+                {:name "stored" :listen {:port 8001} :mode :full-nat :algorithm :round-robin :session-persistence {}
+                 :default-target ["192.0.2.21:8001" "192.0.2.22:8001"]}
+                {:name "db" :listen {:port 8002} :mode :full-nat :failback false :on-unhealthy :reset
+                 :health-check {:interval-ms 1000 :timeout-ms 500 :healthy-threshold 1 :unhealthy-threshold 1}
+                 :default-target ["192.0.2.21:8002" {:ip "192.0.2.22" :port 8002 :backup true}]}""");
+        Console dying = new Console(first);
+        Console living = new Console(second);
+        List.of(dying, living).forEach(PairStateTest::awaitHealthyPrimary);
+
+        dying.post("drains", "{\"proxy\":\"stored\",\"target\":\"192.0.2.21\"}");
+        assertThat(ask(1, STORED)).isEqualTo("web2");
+        dying.delete("drains/192.0.2.21");
+        Await.until(
+                "the peer knows the client",
+                () -> living.get("persistence").path("count").asInt() == 1);
+
+        List<SocketChannel> waiting = Stream.of(1, 2)
+                .map(node -> lab.closes(
+                        client.in(() -> SocketChannel.open(new InetSocketAddress("192.0.2." + node, DATABASE)))))
+                .toList();
+        servers.getFirst()
+                .run(
+                        "nft 'add table inet cut; add chain inet cut in { type filter hook input priority 0; }; add rule inet cut in tcp dport 8002 drop'");
+        for (SocketChannel channel : waiting) {
+            channel.socket().setSoTimeout((int) Await.LONG.toMillis());
+            assertThatThrownBy(() -> channel.socket().getInputStream().read()).hasMessage("Connection reset");
+        }
+        Await.until(
+                "both have replaced the primary",
+                () -> Stream.of(dying, living)
+                        .allMatch(node -> node.get("drains").toString().contains("192.0.2.21:8002")));
+
+        firstNode.kill();
+        first.run("ip link set eth0 down");
+        servers.getFirst().run("nft delete table inet cut");
+        awaitHealthyPrimary(living);
+        assertThat(ask(2, DATABASE)).isEqualTo("web2");
+        assertThat(List.of(ask(2, STORED), ask(2, STORED))).containsOnly("web2");
+    }
+
+    /**
+     * After installation, the package starts a node without proxies. The operator then restarts the node with a real
+     * configuration.
+     */
+    @Test
+    @Order(4)
+    void a_node_is_not_ready_after_its_first_setup_until_it_is_in_sync_with_its_peer() {
+        Host host = lan.addHost("lb3", 3);
+        Weir weir = new Weir(host, "lb3");
+        Program empty = weir.begin("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pins()));
+        empty.await(line -> line.contains(" ready: "));
+        empty.stop();
+        // Both nodes have the same id, so one must leave the cluster. If they started within 5 s of each other, a
+        // random number would decide which. Wait, so that the result is predictable.
+        Await.until("the peer is more than 5 s old", () -> System.nanoTime() - readyAt > TimeUnit.SECONDS.toNanos(5));
+
+        // The test gives the new node the ID of its peer, so it can never get in sync and must stay not ready.
+        weir.begin("""
+                {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
+                            :default-target [{:ip "192.0.2.21" :port 80}]}]
+                 :settings {:pin-path "%s" :xdp-mode :tc :max-connections 2000
+                            :cluster {:enabled true :node-id "lb-2" :bind-address "192.0.2.3" :seeds ["192.0.2.2:7946"]
+                                      :keyring-file "%s"}}}
+                """.formatted(weir.pins(), lab.file("keyring"))).await(line -> line.contains(" ready: "));
+
+        String check = "sh %s %s || true"
+                .formatted(Path.of("cluster-config/weir-ready").toAbsolutePath(), weir.pins());
+        Await.until("the node has found the peer with its id", () -> {
+            String answer = host.run(check);
+            assertThat(answer).startsWith("not ready: ");
+            return answer.startsWith("not ready: this node takes no part in the cluster");
+        });
+    }
+
+    /** A proxy whose server has a connection limit. Closed connections must not count against that limit. */
+    private record LimitedService(Host server, String vip) {
+
+        /** Starts a server at 192.0.2.{@code number}, gives the first node the VIP, and configures the proxy. */
+        static LimitedService start(String name, int number, String vip) {
+            Host server = lan.addHost(name, number);
+            Backend.start(server, "server", LIMITED);
+            first.address("eth0", vip + "/32");
+            serve("""
+                    {:name "%s" :mode :full-nat :listen {:interfaces ["eth0"] :address "%s" :port %d} :when-no-target :reject
+                     :default-target [{:ip "192.0.2.%d" :port %3$d :max-connections %d}]}""".formatted(name, vip, LIMITED, number, LIMIT));
+            return new LimitedService(server, vip);
+        }
+
+        Conversation connect() throws IOException {
+            Conversation conversation = lab.closes(Conversation.tcp(client, vip, LIMITED));
+            conversation.seen();
+            return conversation;
+        }
+
+        void awaitOpen(Host node, int connections) {
+            Await.until(
+                    node.role() + " and the server have " + connections + " connections",
+                    () -> established(node) == connections && server.established() == connections);
+        }
+
+        int established(Host node) {
+            return count(node, "\\&state=established");
+        }
+
+        int count(Host node, String filter) {
+            return new Console(node)
+                    .get("connections/count?proxy=" + server.role() + filter)
+                    .path("count")
+                    .asInt(-1);
+        }
+
+        void moveVip(Host from, Host to) {
+            from.run("ip address del " + vip + "/32 dev eth0");
+            to.address("eth0", vip + "/32");
+            List.of(client, server).forEach(host -> host.run("ip neighbour flush all"));
+        }
+    }
+
+    /** Replaces the proxies of both nodes. */
+    private static void serve(String proxies) {
+        new Weir(first, "lb1").reconfigure(config(1, proxies));
+        new Weir(second, "lb2").reconfigure(config(2, proxies));
+        awaitSync();
+    }
+
+    private static void awaitSync() {
+        Await.until("the nodes are in sync", () -> {
+            JsonNode answer = new Console(first).post("cluster/sync", "");
+            // A node that has not found its peer yet also reports success.
+            return answer.path("success").asBoolean()
+                    && answer.path("message").asText().contains("in sync with lb-2");
+        });
+    }
+
+    private static void awaitHealthyPrimary(Console node) {
+        Await.until(
+                "the primary is healthy",
+                () -> node.get("health/db").at("/targets/0/status").asText().equals("healthy"));
+    }
+
+    private static String config(int number, String proxies) {
+        return """
+                {:proxies [%s]
+                 :settings {:pin-path "%s" :xdp-mode :tc :max-connections 2000 :closing-timeout-sec 120 :admin-api {:enabled true}
+                            :cluster {:enabled true :node-id "lb-%d" :bind-address "192.0.2.%3$d" :seeds ["192.0.2.%d:7946"]
+                                      :push-pull-interval-ms 2000 :keyring-file "%s"}}}
+                """.formatted(proxies, lab.pins("lb" + number), number, 3 - number, lab.file("keyring"));
+    }
+
+    private static String ask(int node, int port) throws IOException {
+        try (Conversation conversation = Conversation.tcp(client, "192.0.2." + node, port)) {
+            return conversation.seen().server();
+        }
+    }
+}
