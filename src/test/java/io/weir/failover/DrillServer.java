@@ -58,7 +58,7 @@ public final class DrillServer {
 
     private void serve() throws IOException {
         while (true) {
-            selector.select(this::ready, Wheel.pause());
+            selector.select(this::ready, wheel.pauseUntilWork(Wire.BEAT_MILLIS));
             wheel.turn(System.nanoTime());
         }
     }

@@ -212,8 +212,18 @@ public final class RoutedCluster implements AutoCloseable {
         Instant cut = rack.cut(place);
         kill(place);
         stopBird(place);
-        DirectCommands.run(rack.path(place.role()), pins(place), node -> node.detach(true));
+        detach(place, true);
         return cut;
+    }
+
+    /** Like {@code weir detach}, but starts no process. */
+    public void detach(Place place, boolean force) {
+        DirectCommands.run(rack.path(place.role()), pins(place), node -> node.detach(force));
+    }
+
+    /** Sends a request without a body to the node's admin API, and returns the answer, which may be an error. */
+    public String api(Place place, String method, String path) {
+        return rack.in(place.role(), "curl -sS -X " + method + " http://127.0.0.1:8081/api/v1/" + path);
     }
 
     /** Waits until the router sends both VIPs to exactly these nodes. */

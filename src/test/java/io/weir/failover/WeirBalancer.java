@@ -49,6 +49,12 @@ public final class WeirBalancer implements Balancer {
         this(rack, place, files, UnaryOperator.identity());
     }
 
+    /** Creates a load balancer with a small flow table, which takes less CPU time to allocate and to scan. */
+    public static WeirBalancer small(Rack rack, Place place, Path files) {
+        return new WeirBalancer(
+                rack, place, files, text -> text.replaceFirst(":max-connections [0-9]+", ":max-connections 10000"));
+    }
+
     /**
      * Creates a full-NAT balancer. It uses the backends' gateway addresses as its source addresses. On failover, those
      * addresses move to the new master together with the VIPs.
@@ -62,10 +68,10 @@ public final class WeirBalancer implements Balancer {
         return new WeirBalancer(rack, place, files, WeirBalancer::sniRoutes);
     }
 
-    /** Reloads a running balancer with the configuration of {@link #byName}. */
+    /** Reloads a running balancer with the mode and the routes of {@link #byName}. */
     public void reloadByName() {
         try {
-            Files.writeString(file, sniRoutes(configuration()));
+            Files.writeString(file, sniRoutes(Files.readString(file)));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

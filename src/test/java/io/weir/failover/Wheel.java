@@ -39,6 +39,16 @@ final class Wheel {
         }
     }
 
+    /** Like {@link #pause}, but skips the ticks that have no work, up to the given number of milliseconds. */
+    long pauseUntilWork(long longest) {
+        int ticks = 1;
+        while (ticks * pause() < longest
+                && slots.get((int) ((tick + ticks) % SLOTS)).isEmpty()) {
+            ticks++;
+        }
+        return ticks * pause();
+    }
+
     /** Milliseconds until the next call of {@link #turn} is needed. */
     static long pause() {
         return TimeUnit.NANOSECONDS.toMillis(TICK);

@@ -42,8 +42,7 @@ class BgpTest {
                             "lb_bgp_session_up{session=\"router1\",neighbor=\"192.0.2.1\"} 1");
 
             cluster.kill(ONE);
-            assertThatThrownBy(() -> cluster.weir(ONE, "detach"))
-                    .hasMessageContaining("this host announces VIPs by BGP");
+            assertThatThrownBy(() -> cluster.detach(ONE, false)).hasMessageContaining("this host announces VIPs by BGP");
             cluster.awaitRoutes(ONE, TWO);
             cluster.edit(ONE, text -> text.replace(":name \"web\"", ":name \"web\" :announce :when-healthy"));
             cluster.start(ONE);
@@ -59,7 +58,7 @@ class BgpTest {
             assertThat(cluster.metrics(TWO))
                     .contains("lb_outages{kind=\"standby\"} 1", "lb_vip_announced{vip=\"192.0.2.10\"} 0");
             cluster.awaitRoutes(ONE);
-            cluster.weir(TWO, "standby", "--off");
+            assertThat(cluster.api(TWO, "DELETE", "standby")).contains("\"success\":true");
             cluster.awaitRoutes(ONE, TWO);
 
             cluster.rack().in(ONE.role(), "ip route add unreachable 10.0.0.0/30");
@@ -73,8 +72,7 @@ class BgpTest {
                     .containsPattern("2001:db8::10 +yes");
             cluster.stopBird(ONE);
             cluster.awaitRoutes(TWO);
-            assertThatThrownBy(() -> cluster.weir(TWO, "standby"))
-                    .hasMessageContaining("no other node can take the VIPs");
+            assertThat(cluster.api(TWO, "POST", "standby")).contains("no other node can take the VIPs");
             assertThatThrownBy(() -> cluster.weir(ONE, "doctor")).hasMessageContaining("BIRD does not answer");
             allLive(client, CONNECTIONS);
         }

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Tests an HA pair that runs the example configuration files. Traffic moves between the nodes while a client checks
- * every byte of its connections. The first test moves it by ECMP, before keepalived is started.
+ * Tests an HA pair that runs the example configuration files with a smaller flow table. Traffic moves between the nodes
+ * while a client checks every byte of its connections. The first test moves it by ECMP, before keepalived is started.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -43,7 +43,7 @@ class PairTest {
     @BeforeAll
     static void start() {
         Leftovers.ofTheDead(PREFIX);
-        drill = Drill.withoutVrrp(PREFIX, 2, WeirBalancer::new);
+        drill = Drill.withoutVrrp(PREFIX, 2, WeirBalancer::small);
     }
 
     @AfterAll
