@@ -53,6 +53,7 @@ public final class DataPath implements AutoCloseable {
     private final DataPathTables tables;
     private final ShadowTable shadows;
     private final boolean checksumComplete;
+    private int room;
     private Hellos hellos;
     private boolean poisoned;
     private Modes modes = Modes.NONE;
@@ -63,18 +64,19 @@ public final class DataPath implements AutoCloseable {
     private long knownCount;
     private Map<String, Long> known = Map.of();
 
-    /** Loads the BPF programs with flow tables for the given number of connections. */
-    public DataPath(Surroundings surroundings, int connections) {
-        this.connections = connections;
+    /** Creates a data path whose empty flow tables have room for the given number of connections. */
+    public DataPath(Surroundings surroundings, int room) {
+        this.connections = Math.max(room, Row.ROOMY);
         this.surroundings = surroundings;
         this.objects = SpareObjects.take(connections);
-        this.installation = new Installation(objects, surroundings, connections);
+        this.installation = new Installation(objects, surroundings);
         this.tables = new DataPathTables(objects);
         this.shadows = ShadowTables.of(
                 objects,
                 Setup.HZ,
                 () -> Map.of(Setup.PROXY, Setup.PROXY_NAME, Setup.OTHER_PROXY, Setup.OTHER_PROXY_NAME));
         this.checksumComplete = knowsChecksumComplete();
+        resize(room);
     }
 
     /**
@@ -85,14 +87,26 @@ public final class DataPath implements AutoCloseable {
      */
     public record Outcome(Hook.Verdict verdict, byte[] frame, Counters changed) {}
 
-    /** Enables poisoning: before each packet, the programs' scratch memory is filled with random bytes. */
-    public void poison() {
-        poisoned = true;
+    /** Sets whether the programs' scratch memory is filled with junk before each packet. */
+    public void poison(boolean poisons) {
+        poisoned = poisons;
+    }
+
+    /**
+     * Changes the connection limit without loading the programs again. It applies from the next {@link #install}.
+     *
+     * @param limit at most the initial limit or {@link Row#ROOMY}, whichever is greater
+     */
+    public void resize(int limit) {
+        if (limit != room) {
+            room = limit;
+            tables.limitTotals(limit);
+        }
     }
 
     public void install(Setup setup) {
         last = null;
-        installation.write(setup);
+        installation.write(setup.withFull(Math.min(room, setup.full())));
         if (!modes.equals(Modes.NONE)) {
             modes.write(objects, surroundings);
         }
@@ -406,10 +420,6 @@ public final class DataPath implements AutoCloseable {
         shadows.close();
         tables.close();
         installation.close();
-        if (hellos == null) {
-            SpareObjects.keep(objects, connections);
-        } else {
-            objects.close();
-        }
+        SpareObjects.keep(objects, connections, hellos != null);
     }
 }

@@ -2,6 +2,7 @@ package io.weir.packet;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
 
 import io.weir.dataplane.abi.Abi;
 import io.weir.dataplane.abi.Field;
@@ -13,6 +14,7 @@ import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.PoolAbi;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.maps.BpfObjects;
+import io.weir.lab.Await;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfObject;
 import io.weir.linux.bpf.BpfProgram;
@@ -58,6 +60,7 @@ public final class DataPathTables implements AutoCloseable {
     private final BpfObjects objects;
     private final BpfProgram clock;
     private int buckets = 1;
+    private int totals;
     private RateLimits limits = RateLimits.NONE;
 
     DataPathTables(BpfObjects objects) {
@@ -73,6 +76,17 @@ public final class DataPathTables implements AutoCloseable {
         buckets = count;
     }
 
+    /** Removes the totals of all flows, and leaves room for this many. Keys that no flow has fill the rest of the map. */
+    void limitTotals(int flows) {
+        totals = flows;
+        BpfMap map = map(MapShape.TOTALS);
+        DataPath.deleteAll(map);
+        MemorySegment zero = MemorySegment.ofArray(new byte[map.valueSize()]);
+        for (int unused = map.info().maxEntries() - flows; unused > 0; unused--) {
+            map.put(-unused, zero);
+        }
+    }
+
     /** Sets the rate limits for new connections. */
     void limits(RateLimits limits) {
         this.limits = limits;
@@ -86,7 +100,7 @@ public final class DataPathTables implements AutoCloseable {
     /** The kernel's jiffies with all 64 bits. */
     long jiffies() {
         return MemorySegment.ofArray(TestRun.packet(new byte[64]).on(clock).packet())
-                .get(JAVA_LONG.withByteAlignment(1), 0);
+                .get(JAVA_LONG_UNALIGNED, 0);
     }
 
     /** Reads all tables. */
@@ -288,9 +302,7 @@ public final class DataPathTables implements AutoCloseable {
                         0,
                         NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset(),
                         (int) (now() + NodeAbi.EXPIRY_PAUSE_SECONDS * Setup.HZ / 2) | 1);
-                while (NodeAbi.Expiry.SLICES.get(expiry(arena)) < slices + 2) {
-                    Thread.onSpinWait();
-                }
+                Await.until("expiry has paused", () -> NodeAbi.Expiry.SLICES.get(expiry(arena)) >= slices + 2);
             }
             work.run();
             settings.writeInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset(), before);
@@ -303,12 +315,8 @@ public final class DataPathTables implements AutoCloseable {
 
     /** Removes all flows and their data, and sets their number to 0. Other counters stay. */
     public void clear() {
-        List.of(
-                        MapShape.TOTALS,
-                        MapShape.FRAGMENTS,
-                        MapShape.SOURCE_LIMITS,
-                        MapShape.INVITATIONS,
-                        MapShape.DIRECT_CONNECTIONS)
+        limitTotals(totals);
+        List.of(MapShape.FRAGMENTS, MapShape.SOURCE_LIMITS, MapShape.INVITATIONS, MapShape.DIRECT_CONNECTIONS)
                 .forEach(name -> DataPath.deleteAll(map(name)));
         try (Arena arena = Arena.ofConfined()) {
             map(MapShape.SHADOW_STATE)

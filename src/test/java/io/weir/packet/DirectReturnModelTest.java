@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * replicated from a peer.
  */
 @KernelTest
-class DirectReturnModelTest {
+class DirectReturnModelTest extends SurroundedTest {
 
     private static final int STEPS = 5000;
     private static final int CLIENTS = 24;
@@ -83,15 +83,10 @@ class DirectReturnModelTest {
     }
 
     private void inHistory(Family family, Consumer<History> work) {
-        try (Surroundings surroundings = new Surroundings()) {
-            surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, STEPS)) {
-                    path.poison();
-                    work.accept(new History(new Story(family, Hook.XDP, path), path, new Random(seed)));
-                }
-                return null;
-            });
-        }
+        withDataPath(Row.ROOMY, path -> {
+            path.poison(true);
+            work.accept(new History(new Story(family, Hook.XDP, path), path, new Random(seed)));
+        });
     }
 
     private final class History {
@@ -163,7 +158,7 @@ class DirectReturnModelTest {
         void expect(Role client, int port, int flags, Path to) {
             byte[] sent = pass(client, port, flags);
             assertThat(sent)
-                    .as(where + ": " + to)
+                    .as("%s: %s", where, to)
                     .isEqualTo(to.way().frame(packet(client, port, flags), to.target(), Modes.HOST, sent));
         }
     }

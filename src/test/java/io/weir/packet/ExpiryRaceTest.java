@@ -2,36 +2,31 @@ package io.weir.packet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.lab.Await;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Tables.State;
 import io.weir.testing.KernelTest;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Runs flow expiry as fast as possible while packets close and reopen the same flows. */
 @KernelTest
-class ExpiryRaceTest {
+class ExpiryRaceTest extends SurroundedTest {
 
     private static final int ROUNDS = 5_000;
 
     @Test
     void a_new_flow_survives_if_expiry_concurrently_frees_the_same_slot() {
-        try (Surroundings surroundings = new Surroundings()) {
-            surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
-                    path.install(Setup.usual());
-                    CompletableFuture<?> churns = CompletableFuture.allOf(
-                            CompletableFuture.runAsync(() -> churn(path, Role.CLIENT), ExpiryRaceTest::start),
-                            CompletableFuture.runAsync(() -> churn(path, Role.OTHER_CLIENT), ExpiryRaceTest::start));
-                    path.expireDuring(churns);
-                    assertCounted(path);
-                }
-                return null;
-            });
-        }
+        withDataPath(Row.ROOMY, path -> {
+            path.install(Setup.usual());
+            CompletableFuture<?> churns = CompletableFuture.allOf(
+                    CompletableFuture.runAsync(() -> churn(path, Role.CLIENT), ExpiryRaceTest::start),
+                    CompletableFuture.runAsync(() -> churn(path, Role.OTHER_CLIENT), ExpiryRaceTest::start));
+            path.expireDuring(churns);
+            assertCounted(path);
+        });
     }
 
     /** Opens connections from one port in sequence. The target resets each connection, and the next SYN replaces it. */
@@ -68,10 +63,7 @@ class ExpiryRaceTest {
     }
 
     private static void assertCounted(DataPath path) {
-        long until = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-        while (path.tables().flowCount() > 2 && System.nanoTime() < until) {
-            Thread.onSpinWait(); // wait until expiry has removed the last ended flows
-        }
+        Await.until("expiry has removed the last ended flows", () -> path.tables().flowCount() <= 2);
         assertThat(path.tables().flowCount()).isEqualTo(2);
         Tables tables = path.tables().read();
         List<Tables.Flow> forward =

@@ -12,11 +12,13 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Reason;
 import io.weir.engine.image.ServiceOptions.Flag;
+import io.weir.lab.Await;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
@@ -24,8 +26,8 @@ import io.weir.packet.Tables.State;
 import io.weir.testing.KernelTest;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.time.Duration;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,8 +36,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests how the BPF timer removes and counts expired flows. Each test has its own data path and timer. */
 @KernelTest
 class ExpiryTest extends SurroundedTest {
-
-    private static final Duration DEADLINE = Duration.ofSeconds(30);
 
     @ParameterizedTest
     @EnumSource(Family.class)
@@ -481,18 +481,10 @@ class ExpiryTest extends SurroundedTest {
         }
     }
 
-    private interface Condition {
-        boolean holds();
-    }
-
-    private static void await(Story story, Condition condition) {
-        long until = System.nanoTime() + DEADLINE.toNanos();
-        while (!condition.holds()) {
-            assertThat(System.nanoTime())
-                    .as("waited for expiry, which ran " + slices(story) + " times")
-                    .isLessThan(until);
-            Thread.onSpinWait();
-        }
+    private static void await(Story story, BooleanSupplier condition) {
+        assertThatCode(() -> Await.until("expiry has run", condition))
+                .as(() -> "expiry ran " + slices(story) + " times")
+                .doesNotThrowAnyException();
     }
 
     /** Waits until expiry has scanned all flows once more. */

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * partly rewritten.
  */
 @KernelTest
-class FlowRaceTest {
+class FlowRaceTest extends SurroundedTest {
 
     private static final int PACKETS = 150_000;
     private static final int ROUNDS = Seed.thinned(2000);
@@ -53,26 +53,21 @@ class FlowRaceTest {
     @EnumSource(Family.class)
     void every_forwarded_packet_is_fully_rewritten_and_goes_to_the_target_of_its_connection(Family family) {
         System.out.println("flow race: seed " + seed);
-        try (Surroundings surroundings = new Surroundings()) {
-            surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
-                    path.install(setup(family));
-                    List<List<Passage>> connections = new ArrayList<>();
-                    for (int port = 1; port <= ports(family); port++) {
-                        for (Role client : TARGETS.keySet()) {
-                            connections.add(connection(family, client, port));
-                        }
-                    }
-                    AtomicLong sent = new AtomicLong();
-                    CompletableFuture<?> packets = CompletableFuture.allOf(
-                            CompletableFuture.runAsync(() -> send(path, connections, 1, sent), FlowRaceTest::start),
-                            CompletableFuture.runAsync(() -> send(path, connections, 2, sent), FlowRaceTest::start));
-                    path.expireDuring(packets);
-                    assertThat(sent.get()).isGreaterThan(PACKETS / 20);
+        withDataPath(Row.ROOMY, path -> {
+            path.install(setup(family));
+            List<List<Passage>> connections = new ArrayList<>();
+            for (int port = 1; port <= ports(family); port++) {
+                for (Role client : TARGETS.keySet()) {
+                    connections.add(connection(family, client, port));
                 }
-                return null;
-            });
-        }
+            }
+            AtomicLong sent = new AtomicLong();
+            CompletableFuture<?> packets = CompletableFuture.allOf(
+                    CompletableFuture.runAsync(() -> send(path, connections, 1, sent), FlowRaceTest::start),
+                    CompletableFuture.runAsync(() -> send(path, connections, 2, sent), FlowRaceTest::start));
+            path.expireDuring(packets);
+            assertThat(sent.get()).isGreaterThan(PACKETS / 20);
+        });
     }
 
     @ParameterizedTest
@@ -98,35 +93,31 @@ class FlowRaceTest {
                 .mapToObj(
                         port -> request.outOf(Role.CLIENT.address(family), port).frame())
                 .toList();
-        try (Surroundings surroundings = new Surroundings()) {
-            surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, Row.ROOMY);
-                        ExecutorService second = Executors.newSingleThreadExecutor()) {
-                    path.install(Setup.usual().withBuckets(1));
-                    for (int round = 0; round < ROUNDS; round++) {
-                        path.forgetFlowsAlone();
-                        for (int port = 1; port <= frames.size(); port++) {
-                            Transport.Udp answer = new Transport.Udp(Role.TARGET.port(), port, true, new byte[20]);
-                            path.hand(Hook.XDP, Side.CLIENTS, frames.get(port - 1), 0);
-                            path.hand(
-                                    Hook.XDP,
-                                    Side.SERVERS,
-                                    Packet.between(family, Role.TARGET, Role.CLIENT, answer)
-                                            .frame(),
-                                    0);
-                        }
-                        AtomicInteger ready = new AtomicInteger();
-                        Future<?> other = second.submit(() -> sendTogether(path, frames, ready));
-                        sendTogether(path, frames, ready);
-                        other.get();
-                        assertThat(path.tables().count(Tables.State.ESTABLISHED))
-                                .isEqualTo(frames.size());
-                        assertThat(path.tables().count(Tables.State.UDP_NEW)).isZero();
+        withDataPath(Row.ROOMY, path -> {
+            try (ExecutorService second = Executors.newSingleThreadExecutor()) {
+                path.install(Setup.usual().withBuckets(1));
+                for (int round = 0; round < ROUNDS; round++) {
+                    path.forgetFlowsAlone();
+                    for (int port = 1; port <= frames.size(); port++) {
+                        Transport.Udp answer = new Transport.Udp(Role.TARGET.port(), port, true, new byte[20]);
+                        path.hand(Hook.XDP, Side.CLIENTS, frames.get(port - 1), 0);
+                        path.hand(
+                                Hook.XDP,
+                                Side.SERVERS,
+                                Packet.between(family, Role.TARGET, Role.CLIENT, answer)
+                                        .frame(),
+                                0);
                     }
+                    AtomicInteger ready = new AtomicInteger();
+                    Future<?> other = second.submit(() -> sendTogether(path, frames, ready));
+                    sendTogether(path, frames, ready);
+                    other.get();
+                    assertThat(path.tables().count(Tables.State.ESTABLISHED))
+                            .isEqualTo(frames.size());
+                    assertThat(path.tables().count(Tables.State.UDP_NEW)).isZero();
                 }
-                return null;
-            });
-        }
+            }
+        });
     }
 
     /**
@@ -137,26 +128,23 @@ class FlowRaceTest {
      * @param apart the difference between the first client ports of the two threads; 0 makes both send the same SYNs
      */
     private static Map<Long, Integer> roundsByHandshakes(Family family, int each, int apart) {
-        try (Surroundings surroundings = new Surroundings()) {
-            return surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, Row.ROOMY);
-                        ExecutorService second = Executors.newSingleThreadExecutor()) {
-                    path.install(Setup.usual().withBuckets(1));
-                    Map<Long, Integer> rounds = new TreeMap<>();
-                    for (int round = 0; round < ROUNDS; round++) {
-                        path.tables().clearFlows();
-                        AtomicInteger ready = new AtomicInteger();
-                        int port = 1 + round * 2 * each;
-                        Future<?> other = second.submit(() -> begin(path, family, port + apart, each, ready));
-                        begin(path, family, port, each, ready);
-                        other.get();
-                        rounds.merge(path.tables().count(Tables.State.SYN_SENT), 1, Integer::sum);
-                    }
-                    assertThat(path.counters().reasons()).doesNotContainKey(Reason.HALF_OPEN_EVICTED);
-                    return rounds;
+        Map<Long, Integer> rounds = new TreeMap<>();
+        withDataPath(Row.ROOMY, path -> {
+            try (ExecutorService second = Executors.newSingleThreadExecutor()) {
+                path.install(Setup.usual().withBuckets(1));
+                for (int round = 0; round < ROUNDS; round++) {
+                    path.tables().clearFlows();
+                    AtomicInteger ready = new AtomicInteger();
+                    int port = 1 + round * 2 * each;
+                    Future<?> other = second.submit(() -> begin(path, family, port + apart, each, ready));
+                    begin(path, family, port, each, ready);
+                    other.get();
+                    rounds.merge(path.tables().count(Tables.State.SYN_SENT), 1, Integer::sum);
                 }
-            });
-        }
+                assertThat(path.counters().reasons()).doesNotContainKey(Reason.HALF_OPEN_EVICTED);
+            }
+        });
+        return rounds;
     }
 
     /** Sends one SYN from each of {@code ports} consecutive client ports, starting at {@code port}. */

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * fast path reads the flow record without locking. The second runs either XDP or TC, which has no fast path.
  */
 @KernelTest
-class HandshakeRaceTest {
+class HandshakeRaceTest extends SurroundedTest {
 
     private static final int ROUNDS = 400;
 
@@ -45,29 +45,25 @@ class HandshakeRaceTest {
     @EnumSource(Family.class)
     void a_handshake_whose_packets_arrive_twice_is_confirmed_and_counted_once(Family family) {
         System.out.println("handshake race: seed " + seed);
-        try (Surroundings surroundings = new Surroundings()) {
-            surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, Row.ROOMY);
-                        ExecutorService second = Executors.newSingleThreadExecutor()) {
-                    path.install(Setup.usual().withBuckets(1));
-                    Random random = Seed.random(seed);
-                    for (int round = 0; round < ROUNDS; round++) {
-                        path.forgetFlowsAlone();
-                        race(path, family, random, second);
-                        assertThat(path.tables().count(Tables.State.ESTABLISHED))
-                                .isEqualTo(PORTS);
-                        assertThat(path.tables().flowCount()).isEqualTo(PORTS);
-                    }
-                    long all = (long) ROUNDS * PORTS;
-                    assertThat(path.counters().targets().get(Setup.index(Role.TARGET, family)))
-                            .containsEntry(Count.SYNS, all)
-                            .containsEntry(Count.HANDSHAKES, all)
-                            .containsEntry(Count.CONNECTIONS, all)
-                            .containsEntry(Count.ACTIVE, all);
+        withDataPath(Row.ROOMY, path -> {
+            try (ExecutorService second = Executors.newSingleThreadExecutor()) {
+                path.install(Setup.usual().withBuckets(1));
+                Random random = Seed.random(seed);
+                for (int round = 0; round < ROUNDS; round++) {
+                    path.forgetFlowsAlone();
+                    race(path, family, random, second);
+                    assertThat(path.tables().count(Tables.State.ESTABLISHED))
+                            .isEqualTo(PORTS);
+                    assertThat(path.tables().flowCount()).isEqualTo(PORTS);
                 }
-                return null;
-            });
-        }
+                long all = (long) ROUNDS * PORTS;
+                assertThat(path.counters().targets().get(Setup.index(Role.TARGET, family)))
+                        .containsEntry(Count.SYNS, all)
+                        .containsEntry(Count.HANDSHAKES, all)
+                        .containsEntry(Count.CONNECTIONS, all)
+                        .containsEntry(Count.ACTIVE, all);
+            }
+        });
     }
 
     private static void race(DataPath path, Family family, Random random, ExecutorService second) throws Exception {

@@ -40,16 +40,13 @@ final class Installation implements AutoCloseable {
 
     private final BpfObjects objects;
     private final Surroundings surroundings;
-    private final int room;
     private final MappedArray words;
     private final MappedArray members;
     private final Set<Integer> portWords = new TreeSet<>();
     private int generation;
     private Set<Optional<IpAddress>> before = Set.of();
 
-    /** Creates a writer for these maps. {@code room} is the flow table's capacity, and overrides the {@link Setup}. */
-    Installation(BpfObjects objects, Surroundings surroundings, int room) {
-        this.room = room;
+    Installation(BpfObjects objects, Surroundings surroundings) {
         this.objects = objects;
         this.surroundings = surroundings;
         this.words = map(MapShape.SLOTS).map();
@@ -106,7 +103,7 @@ final class Installation implements AutoCloseable {
         NodeAbi.Settings.UDP_RETENTION.set(settings, Setup.jiffies(Setup.UDP_MEMORY_SECONDS));
         NodeAbi.Settings.BUCKETS.set(settings, setup.buckets());
         NodeAbi.Settings.HIGH_WATERMARK.set(settings, setup.highWatermark());
-        NodeAbi.Settings.MAX_FLOWS.set(settings, Math.min(room, setup.full()));
+        NodeAbi.Settings.MAX_FLOWS.set(settings, setup.full());
         NodeAbi.Settings.SEED.set(settings, Integer.toUnsignedLong(setup.seed()));
         Set<Optional<IpAddress>> addresses =
                 setup.listeners().stream().map(Setup.Listener::address).collect(Collectors.toSet());
@@ -201,7 +198,7 @@ final class Installation implements AutoCloseable {
     private void groups(Setup setup, Arena arena) {
         int offset = 1;
         MemorySegment slice = ServiceAbi.Group.LAYOUT.allocate(arena);
-        for (int group = 0; group < 8; group++) {
+        for (int group = 0; group < Setup.GROUPS; group++) {
             for (Family family : Family.values()) {
                 Setup.Slice of = new Setup.Slice(group, family);
                 List<Integer> slots = setup.slots().getOrDefault(of, List.of());

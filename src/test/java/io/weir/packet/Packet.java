@@ -178,16 +178,15 @@ public record Packet(
     }
 
     public byte[] frame() {
-        ByteArrayOutputStream frame = new ByteArrayOutputStream();
-        frame.writeBytes(to.bytes());
-        frame.writeBytes(from.bytes());
+        byte[] network = network();
+        ByteBuffer frame = ByteBuffer.allocate(14 + 4 * tags.size() + network.length);
+        frame.put(to.bytes()).put(from.bytes());
         for (int i = 0; i < tags.size(); i++) {
-            writeShort(frame, i + 1 < tags.size() ? ETHERTYPE_SERVICE_VLAN : ETHERTYPE_VLAN);
-            writeShort(frame, tags.get(i));
+            frame.putShort((short) (i + 1 < tags.size() ? ETHERTYPE_SERVICE_VLAN : ETHERTYPE_VLAN));
+            frame.putShort(tags.get(i).shortValue());
         }
-        writeShort(frame, family() == Family.V4 ? ETHERTYPE_IPV4 : ETHERTYPE_IPV6);
-        frame.writeBytes(network());
-        return frame.toByteArray();
+        frame.putShort((short) (family() == Family.V4 ? ETHERTYPE_IPV4 : ETHERTYPE_IPV6));
+        return frame.put(network).array();
     }
 
     /** The payload of the IP packet, without extension headers. */
@@ -246,10 +245,5 @@ public record Packet(
         ByteBuffer body = ByteBuffer.allocate(6);
         body.putShort((short) (part.offset | (part.more ? 1 : 0))).putInt(identification);
         return new Extension(FRAGMENT, body.array());
-    }
-
-    private static void writeShort(ByteArrayOutputStream out, int value) {
-        out.write(value >>> 8);
-        out.write(value);
     }
 }

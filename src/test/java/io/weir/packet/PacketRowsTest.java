@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.IpAddress.Family;
 import io.weir.testing.KernelTest;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -19,24 +17,19 @@ import org.junit.jupiter.api.TestFactory;
  * packet, to find code that relies on zeroed memory.
  */
 @KernelTest
-class PacketRowsTest {
+class PacketRowsTest extends SurroundedTest {
 
-    private static Surroundings surroundings;
-    private static final Map<Integer, DataPath> PATHS = new HashMap<>();
+    private static DataPath path;
 
     @BeforeAll
-    static void make() {
-        surroundings = new Surroundings();
-        for (Row row : Rows.all()) {
-            PATHS.computeIfAbsent(row.room(), PacketRowsTest::load);
-        }
+    static void load() {
+        path = surroundings.inside(() -> new DataPath(surroundings, Row.ROOMY));
+        path.poison(true);
     }
 
     @AfterAll
-    static void cleanUp() {
-        PATHS.values().forEach(DataPath::close);
-        PATHS.clear();
-        surroundings.close();
+    static void unload() {
+        path.close();
     }
 
     @TestFactory
@@ -56,19 +49,12 @@ class PacketRowsTest {
 
     private static void tell(Row row, Family family, Hook hook) {
         surroundings.inside(() -> {
-            Story story = new Story(family, hook, PATHS.get(row.room()));
+            path.resize(row.room());
+            Story story = new Story(family, hook, path);
             row.story().accept(story);
             story.finish();
             assertThat(story.seen()).as("reasons").isEqualTo(row.reasons());
             return null;
-        });
-    }
-
-    private static DataPath load(int room) {
-        return surroundings.inside(() -> {
-            DataPath path = new DataPath(surroundings, room);
-            path.poison();
-            return path;
         });
     }
 }

@@ -32,21 +32,16 @@ import org.junit.jupiter.api.Test;
 
 /** Tests target selection with random targets and clients. A model predicts which targets each connection may get. */
 @KernelTest
-class PoolModelTest {
+class PoolModelTest extends SurroundedTest {
 
     private static final List<Role> TARGETS = List.of(TARGET, OTHER_TARGET, THIRD_TARGET);
     private static final int CLIENTS = 16;
 
     @Test
     void each_connection_goes_to_a_target_that_the_model_allows() {
-        try (Surroundings surroundings = new Surroundings()) {
-            surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
-                    Seed.times(160, random -> new Run(path, random).play());
-                }
-                return null;
-            });
-        }
+        withDataPath(Row.ROOMY, path -> {
+            Seed.times(160, random -> new Run(path, random).play());
+        });
     }
 
     private record Connection(IpAddress client, int port, Role target) {}

@@ -62,6 +62,7 @@ public record Setup(
     public static final int SYN_SECONDS = 30;
     public static final int CLOSING_SECONDS = 10;
 
+    static final int GROUPS = 8;
     public static final int GROUP = 0;
     public static final int OTHER_GROUP = 1;
     public static final int PROXY = 5;

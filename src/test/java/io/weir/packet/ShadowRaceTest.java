@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * same time, user space adds, removes and takes over the same flows.
  */
 @KernelTest
-class ShadowRaceTest {
+class ShadowRaceTest extends SurroundedTest {
 
     private static final int ROUNDS = 2_000;
     private static final int PORTS = 40;
@@ -43,25 +43,20 @@ class ShadowRaceTest {
     @EnumSource(Family.class)
     void flows_stay_consistent_and_are_counted_once_while_packets_race_with_replication(Family family) {
         System.out.println("shadow race: seed " + seed);
-        try (Surroundings surroundings = new Surroundings()) {
-            surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, Row.ROOMY)) {
-                    path.install(Setup.usual());
-                    AtomicBoolean told = new AtomicBoolean();
-                    CompletableFuture<?> packets = CompletableFuture.allOf(
-                            CompletableFuture.runAsync(() -> send(path, family, true, told), ShadowRaceTest::start),
-                            CompletableFuture.runAsync(() -> send(path, family, false, told), ShadowRaceTest::start));
-                    try {
-                        tell(path.shadows(), family, Seed.random(seed));
-                    } finally {
-                        told.set(true);
-                    }
-                    packets.join();
-                    assertCounted(path, family);
-                }
-                return null;
-            });
-        }
+        withDataPath(Row.ROOMY, path -> {
+            path.install(Setup.usual());
+            AtomicBoolean told = new AtomicBoolean();
+            CompletableFuture<?> packets = CompletableFuture.allOf(
+                    CompletableFuture.runAsync(() -> send(path, family, true, told), ShadowRaceTest::start),
+                    CompletableFuture.runAsync(() -> send(path, family, false, told), ShadowRaceTest::start));
+            try {
+                tell(path.shadows(), family, Seed.random(seed));
+            } finally {
+                told.set(true);
+            }
+            packets.join();
+            assertCounted(path, family);
+        });
     }
 
     /** Starts a thread, which inherits the network namespace. */

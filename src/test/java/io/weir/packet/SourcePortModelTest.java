@@ -16,6 +16,7 @@ import io.weir.model.IpAddress.Family;
 import io.weir.packet.Transport.Tcp;
 import io.weir.testing.KernelTest;
 import io.weir.testing.Seed;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -33,7 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * ports at random, so the model reads each port from the SYN and checks that it was available.
  */
 @KernelTest
-class SourcePortModelTest {
+class SourcePortModelTest extends SurroundedTest {
 
     private static final int PORTS = 3;
     private static final int STEPS = 6000;
@@ -72,20 +73,15 @@ class SourcePortModelTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_nat_source_port_belongs_to_one_connection_until_that_connection_closes(Family family) {
-        try (Surroundings surroundings = new Surroundings()) {
-            surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, STEPS)) {
-                    path.poison();
-                    History history = new History(new Story(family, Hook.XDP, path), path, new Random(seed));
-                    path.install(Setup.usual().withBuckets(512), FullNatRows.FULL_NAT.withPorts(PORTS));
-                    IntStream.range(0, STEPS).forEach(history::step);
-                    assertThat(history.seen)
-                            .as("seed " + seed)
-                            .contains("refused", "took SYN_SENT", "took CLOSED", "promoted", "unknown", "challenged");
-                }
-                return null;
-            });
-        }
+        withDataPath(STEPS, path -> {
+            path.poison(true);
+            History history = new History(new Story(family, Hook.XDP, path), path, new Random(seed));
+            path.install(Setup.usual().withBuckets(512), FullNatRows.FULL_NAT.withPorts(PORTS));
+            IntStream.range(0, STEPS).forEach(history::step);
+            assertThat(history.seen)
+                    .as("seed " + seed)
+                    .contains("refused", "took SYN_SENT", "took CLOSED", "promoted", "unknown", "challenged");
+        });
     }
 
     private final class History {
@@ -158,7 +154,9 @@ class SourcePortModelTest {
             assertThat(passage.verdict())
                     .as(() -> where + ": " + Dissector.text(frame) + " with " + holders)
                     .isEqualTo(Hook.Verdict.SENT);
-            assertThat(Dissector.text(passage.frame())).as(where).isEqualTo(Dissector.text(frame));
+            if (!Arrays.equals(passage.frame(), frame)) {
+                assertThat(Dissector.text(passage.frame())).as(where).isEqualTo(Dissector.text(frame));
+            }
             assertThat(Dissector.wrongChecksums(passage.frame())).as(where).isEmpty();
         }
 

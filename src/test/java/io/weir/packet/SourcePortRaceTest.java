@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests two CPUs that concurrently open and close connections, competing for a few NAT source ports. */
 @KernelTest
-class SourcePortRaceTest {
+class SourcePortRaceTest extends SurroundedTest {
 
     private static final int PORTS = 4;
     private static final int ROUNDS = 20_000;
@@ -34,22 +34,17 @@ class SourcePortRaceTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void no_two_connections_share_a_source_port_and_each_gets_only_its_own_replies(Family family) {
-        try (Surroundings surroundings = new Surroundings()) {
-            surroundings.inside(() -> {
-                try (DataPath path = new DataPath(surroundings, 2 * ROUNDS)) {
-                    Story story = new Story(family, Hook.XDP, path);
-                    path.install(Setup.usual().withBuckets(4096), FullNatRows.FULL_NAT.withPorts(PORTS));
-                    List<CompletableFuture<Long>> established = Stream.of(CLIENT, OTHER_CLIENT)
-                            .map(client -> CompletableFuture.supplyAsync(
-                                    () -> connect(Translated.usual(story).of(client)), Thread.ofPlatform()::start))
-                            .toList();
-                    path.expireDuring(CompletableFuture.allOf(established.toArray(CompletableFuture[]::new)));
-                    assertThat(established)
-                            .allSatisfy(count -> assertThat(count.join()).isGreaterThan(ROUNDS / 10));
-                }
-                return null;
-            });
-        }
+        withDataPath(2 * ROUNDS, path -> {
+            Story story = new Story(family, Hook.XDP, path);
+            path.install(Setup.usual().withBuckets(4096), FullNatRows.FULL_NAT.withPorts(PORTS));
+            List<CompletableFuture<Long>> established = Stream.of(CLIENT, OTHER_CLIENT)
+                    .map(client -> CompletableFuture.supplyAsync(
+                            () -> connect(Translated.usual(story).of(client)), Thread.ofPlatform()::start))
+                    .toList();
+            path.expireDuring(CompletableFuture.allOf(established.toArray(CompletableFuture[]::new)));
+            assertThat(established)
+                    .allSatisfy(count -> assertThat(count.join()).isGreaterThan(ROUNDS / 10));
+        });
     }
 
     /**

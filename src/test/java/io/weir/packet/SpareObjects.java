@@ -12,37 +12,44 @@ import io.weir.linux.bpf.MappedArray;
 import io.weir.linux.bpf.RingBuffer;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /** Keeps the BPF programs of one test loaded for the next, because the verifier takes longer than most tests. */
 final class SpareObjects {
 
-    private static BpfObjects spare;
-    private static int spareConnections;
+    /** The maps of SNI routing. They take 80 MB, so they are emptied only after a test has used them. */
+    private static final Set<String> SNI_MAPS =
+            Set.of(MapShape.HELLO_SETS, MapShape.HELLOS, MapShape.ROUTE_MARKS, MapShape.TARGET_OPTIONS);
+
+    /** Tests use only target indices below this number. */
+    private static final int TARGETS = 256;
+
+    /** The unused programs, by the number of connections that their maps are sized for. */
+    private static final Map<Integer, BpfObjects> SPARE = new HashMap<>();
 
     private SpareObjects() {}
 
     /** Returns the production BPF programs, loaded and with empty maps. */
     static synchronized BpfObjects take(int connections) {
-        BpfObjects taken = spare;
-        if (taken == null || spareConnections != connections) {
-            return LoadedObjects.load(ObjectFiles.shipped(), new Sizes(connections, false, connections), Map.of());
-        }
-        spare = null;
-        return taken;
+        return SPARE.containsKey(connections)
+                ? SPARE.remove(connections)
+                : LoadedObjects.load(ObjectFiles.shipped(), new Sizes(connections, false, connections), Map.of());
     }
 
-    static synchronized void keep(BpfObjects objects, int connections) {
+    static synchronized void keep(BpfObjects objects, int connections, boolean usedSni) {
         // Clear the expiry map first. Overwriting its element cancels the BPF timer stored there, which would otherwise
         // keep writing to the other maps.
         empty(objects.map(MapShape.EXPIRY));
-        objects.maps().values().forEach(SpareObjects::empty);
-        if (spare != null) {
-            spare.close();
-        }
-        spare = objects;
-        spareConnections = connections;
+        objects.maps().forEach((name, map) -> {
+            if (usedSni || !SNI_MAPS.contains(name)) {
+                empty(map);
+            }
+        });
+        Optional.ofNullable(SPARE.put(connections, objects)).ifPresent(BpfObjects::close);
     }
 
     /** Zeroes an array, or removes all entries of another kind of map. */
@@ -59,12 +66,11 @@ final class SpareObjects {
             }
         } else if (map.info().array()) {
             try (Arena arena = Arena.ofConfined()) {
+                int[] indices = usedIndices(map).toArray();
                 map.updateAll(
-                        arena.allocateFrom(
-                                ValueLayout.JAVA_INT,
-                                IntStream.range(0, entries).toArray()),
-                        arena.allocate((long) entries * map.valueSize(), 8),
-                        entries);
+                        arena.allocateFrom(ValueLayout.JAVA_INT, indices),
+                        arena.allocate((long) indices.length * map.valueSize(), 8),
+                        indices.length);
             }
             // This is a program array or a map of maps. Such a map still lists its key after a delete, so a loop that
             // deletes until the map is empty would never end. Delete the only key once.
@@ -75,5 +81,16 @@ final class SpareObjects {
         } else {
             DataPath.deleteAll(map);
         }
+    }
+
+    /** The elements of an array that tests can change. Zeroing a large array completely takes longer than most tests. */
+    private static IntStream usedIndices(BpfMap array) {
+        return switch (array.name()) {
+            case MapShape.TARGETS, MapShape.TARGET_COUNTERS, MapShape.TARGET_LIMITS -> IntStream.range(0, TARGETS);
+            case MapShape.TURNS -> // see round_robin_counter in bpf/select/pool.h
+                IntStream.of(Setup.PROXY, Setup.OTHER_PROXY)
+                        .flatMap(proxy -> IntStream.range(0, 2 * Setup.GROUPS).map(table -> proxy * 4099 + table));
+            default -> IntStream.range(0, array.info().maxEntries());
+        };
     }
 }

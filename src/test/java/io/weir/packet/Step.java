@@ -177,6 +177,9 @@ public final class Step {
 
     static void assertFrames(List<byte[]> frames, List<Packet> packets) {
         List<byte[]> expected = packets.stream().map(Packet::frame).toList();
+        if (Arrays.deepEquals(frames.toArray(), expected.toArray())) {
+            return;
+        }
         assertThat(frames.stream().map(Dissector::text).toList())
                 .as("what is made to come in")
                 .isEqualTo(expected.stream().map(Dissector::text).toList());

@@ -2,6 +2,7 @@ package io.weir.packet;
 
 import io.weir.model.IpAddress.Family;
 import java.util.function.Consumer;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 
@@ -20,18 +21,25 @@ abstract class SurroundedTest {
         surroundings.close();
     }
 
-    /** Runs a test on a newly loaded data path, whose packets arrive at XDP. */
+    /** Runs a test on a data path with empty maps, whose packets arrive at XDP. */
     static void run(Family family, Consumer<Story> test) {
         run(family, Hook.XDP, Row.ROOMY, test);
     }
 
     /** @param room the capacity of the flow table */
     static void run(Family family, Hook hook, int room, Consumer<Story> test) {
+        withDataPath(room, path -> {
+            Story story = new Story(family, hook, path);
+            test.accept(story);
+            story.finish();
+        });
+    }
+
+    /** Runs a test inside the namespace, on a data path with empty maps. */
+    static void withDataPath(int room, ThrowingConsumer<DataPath> test) {
         surroundings.inside(() -> {
             try (DataPath path = new DataPath(surroundings, room)) {
-                Story story = new Story(family, hook, path);
-                test.accept(story);
-                story.finish();
+                test.accept(path);
             }
             return null;
         });

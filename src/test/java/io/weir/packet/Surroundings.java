@@ -8,6 +8,9 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 
 /**
  * The network namespace of the load balancer, with interfaces, addresses, routes and neighbours for each {@link Role} and {@link
@@ -20,6 +23,7 @@ public final class Surroundings implements AutoCloseable {
 
     private final Namespaces namespaces = new Namespaces("weirpkt");
     private final Map<Side, Integer> indices = new EnumMap<>(Side.class);
+    private final ExecutorService thread = Executors.newSingleThreadExecutor();
     private Tap tap;
 
     public Surroundings() {
@@ -31,16 +35,18 @@ public final class Surroundings implements AutoCloseable {
                     namespaces.connect(BALANCER, side.device(), FAR_ENDS, side.device());
                 }
             }
-            namespaces.in(BALANCER, interfaces() + addresses() + neighbours() + routes());
+            change(forwarding() + "ip -batch - <<END\n" + interfaces() + addresses() + neighbours() + routes() + "END");
+            // The executor starts its thread for the first task, and that thread inherits the caller's namespace.
+            NetworkNamespace.run(namespaces.path(BALANCER), () -> thread.submit(() -> {}));
             inside(() -> {
                 for (Side side : Side.values()) {
                     indices.put(side, NetworkInterfaces.index(side.device()).orElseThrow());
                 }
                 return null;
             });
-        } catch (RuntimeException failed) {
-            namespaces.close();
-            throw failed;
+        } catch (Exception failed) {
+            close();
+            throw new IllegalStateException(failed);
         }
     }
 
@@ -67,44 +73,45 @@ public final class Surroundings implements AutoCloseable {
     /** Runs work on a thread inside the namespace. */
     public <T> T inside(Callable<T> work) {
         try {
-            return NetworkNamespace.run(namespaces.path(BALANCER), work);
-        } catch (CompletionException failed) {
+            return thread.submit(work).get();
+        } catch (ExecutionException failed) {
             if (failed.getCause() instanceof AssertionError assertion) {
                 throw assertion;
             }
-            throw failed;
-        } catch (RuntimeException failed) {
-            throw failed;
-        } catch (Exception failed) {
-            throw new IllegalStateException(failed);
+            throw failed.getCause() instanceof RuntimeException known ? known : new CompletionException(failed);
+        } catch (InterruptedException interrupted) {
+            throw new IllegalStateException(interrupted);
         }
+    }
+
+    private static String forwarding() {
+        String quiet = Side.QUIET.device();
+        return "sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1 net.ipv4.conf." + quiet
+                + ".forwarding=0 net.ipv6.conf." + quiet + ".forwarding=0\n";
     }
 
     private static String interfaces() {
         StringBuilder lines = new StringBuilder();
-        lines.append("sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1\n");
         for (Side side : Side.values()) {
             if (side != Side.LOOPBACK) {
-                lines.append("ip link set " + side.device() + " address " + side.mac() + " mtu " + side.mtu() + "\n");
+                lines.append("link set " + side.device() + " address " + side.mac() + " mtu " + side.mtu() + "\n");
             }
         }
-        String quiet = Side.QUIET.device();
-        lines.append("sysctl -qw net.ipv4.conf." + quiet + ".forwarding=0 net.ipv6.conf." + quiet + ".forwarding=0\n");
         return lines.toString();
     }
 
     private static String addresses() {
         return """
-                ip address add 192.0.2.254/24 dev clients0
-                ip address add 2001:db8:c::fe/64 dev clients0 nodad
-                ip address add 10.0.0.254/24 dev servers0
-                ip address add 2001:db8:1::fe/64 dev servers0 nodad
-                ip address add 10.0.1.254/24 dev narrow0
-                ip address add 2001:db8:2::fe/64 dev narrow0 nodad
-                ip address add 10.0.2.254/24 dev unlinked0
-                ip address add 2001:db8:3::fe/64 dev unlinked0 nodad
-                ip address add 10.0.3.254/24 dev quiet0
-                ip address add 2001:db8:4::fe/64 dev quiet0 nodad
+                address add 192.0.2.254/24 dev clients0
+                address add 2001:db8:c::fe/64 dev clients0 nodad
+                address add 10.0.0.254/24 dev servers0
+                address add 2001:db8:1::fe/64 dev servers0 nodad
+                address add 10.0.1.254/24 dev narrow0
+                address add 2001:db8:2::fe/64 dev narrow0 nodad
+                address add 10.0.2.254/24 dev unlinked0
+                address add 2001:db8:3::fe/64 dev unlinked0 nodad
+                address add 10.0.3.254/24 dev quiet0
+                address add 2001:db8:4::fe/64 dev quiet0 nodad
                 """;
     }
 
@@ -120,7 +127,7 @@ public final class Surroundings implements AutoCloseable {
                         || network.startsWith("10.0.")
                         || network.matches("2001:db8:[c1234]::.*");
                 if (near && !role.name().startsWith("SILENT") && role != Role.OWN_TARGET) {
-                    lines.append("ip neighbour add " + network + " lladdr " + role.mac() + " dev "
+                    lines.append("neighbour add " + network + " lladdr " + role.mac() + " dev "
                             + role.side().device() + " nud permanent\n");
                 }
             }
@@ -130,19 +137,20 @@ public final class Surroundings implements AutoCloseable {
 
     private static String routes() {
         return """
-                ip route add 198.51.100.0/24 via 192.0.2.1
-                ip -6 route add 2001:db8:f::/64 via 2001:db8:c::1
-                ip route add 203.0.113.0/24 via 192.0.2.1
-                ip -6 route add 2001:db8:a::/64 via 2001:db8:c::1
-                ip route add unreachable 10.9.0.0/24
-                ip -6 route add unreachable 2001:db8:9::/64
-                ip route add 10.8.0.0/24 encap ip id 1 dst 10.0.0.250 via 10.0.0.250 dev servers0
-                ip -6 route add 2001:db8:8::/64 encap ip6 id 1 dst 2001:db8:1::fa dev servers0
+                route add 198.51.100.0/24 via 192.0.2.1
+                route add 2001:db8:f::/64 via 2001:db8:c::1
+                route add 203.0.113.0/24 via 192.0.2.1
+                route add 2001:db8:a::/64 via 2001:db8:c::1
+                route add unreachable 10.9.0.0/24
+                route add unreachable 2001:db8:9::/64
+                route add 10.8.0.0/24 encap ip id 1 dst 10.0.0.250 via 10.0.0.250 dev servers0
+                route add 2001:db8:8::/64 encap ip6 id 1 dst 2001:db8:1::fa dev servers0
                 """;
     }
 
     @Override
     public void close() {
+        thread.shutdown();
         if (tap != null) {
             tap.close();
         }

@@ -21,6 +21,8 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -31,6 +33,7 @@ import org.junit.jupiter.api.Test;
 @KernelTest
 class ModelTest {
 
+    private static final int HISTORIES = 100;
     private static final int STEPS = 150;
     /**
      * The maximum simulated duration of one packet sequence, in seconds. The tests use 1,000,000 jiffies per second, so
@@ -45,7 +48,7 @@ class ModelTest {
     private static final int LONGEST = 4096 - 256 - 320;
 
     private final long seed = Seed.pick();
-    private String last = "";
+    private Supplier<String> last = () -> "";
     private long packets;
     private long histories;
     private long promoted;
@@ -53,26 +56,25 @@ class ModelTest {
 
     @Test
     void the_bpf_programs_match_the_model() {
-        tellFor(Duration.ofSeconds(12));
+        tellWhile(() -> histories < HISTORIES);
     }
 
     @Test
     @Tag("slow")
     void the_bpf_programs_match_the_model_for_five_minutes() {
-        tellFor(Duration.ofMinutes(5));
+        long until = System.nanoTime() + Duration.ofMinutes(5).toNanos();
+        tellWhile(() -> System.nanoTime() < until);
     }
 
-    private void tellFor(Duration length) {
+    private void tellWhile(BooleanSupplier continues) {
         try (Surroundings surroundings = new Surroundings()) {
             surroundings.inside(() -> {
-                try (DataPath roomy = new DataPath(surroundings, ROOMY);
-                        DataPath cramped = new DataPath(surroundings, CRAMPED)) {
-                    cramped.poison();
-                    long until = System.nanoTime() + length.toNanos();
-                    while (System.nanoTime() < until) {
+                try (DataPath path = new DataPath(surroundings, ROOMY)) {
+                    while (continues.getAsBoolean()) {
                         Random random = Seed.random(seed + histories);
                         boolean few = random.nextInt(4) == 0;
-                        tell(few ? cramped : roomy, few ? CRAMPED : ROOMY, random);
+                        path.poison(few);
+                        tell(path, few ? CRAMPED : ROOMY, random);
                         histories++;
                     }
                 }
@@ -90,6 +92,7 @@ class ModelTest {
         boolean small = random.nextInt(4) == 0;
         Histories history = new Histories(random, small);
         Setup setup = history.setup();
+        path.resize(room);
         path.tables().clear();
         path.install(setup);
         Model model = new Model(setup, room);
@@ -113,7 +116,7 @@ class ModelTest {
                 model.install(setup);
             } else if (kind < 9 + tellers) {
                 Histories.Word word = history.word();
-                last = "\n" + word;
+                last = () -> "\n" + word;
                 if (model.told(word)) {
                     tell(path.shadows(), word);
                 }
@@ -121,7 +124,7 @@ class ModelTest {
                 hand(path, model, history, xdp, random, place);
             }
             if (Seed.isGiven() || step % 50 == 49) {
-                compare(path, model, before, place + last);
+                compare(path, model, before, place + last.get());
             }
         }
         evicted += model.memory.counters().reasons().getOrDefault(Reason.HALF_OPEN_EVICTED, 0L);
@@ -146,15 +149,15 @@ class ModelTest {
             return;
         }
         packets++;
-        last = "\n" + Dissector.text(arrival.frame());
+        last = () -> "\n" + Dissector.text(arrival.frame());
         Model.Outcome expected = model.run(hook, arrival.side(), arrival.frame());
-        String text = place + " at " + hook + " from " + arrival.side() + ":\n" + Dissector.text(arrival.frame()) + "\n"
+        Supplier<String> text = () -> place + " at " + hook + " from " + arrival.side() + ":" + last.get() + "\n"
                 + HexFormat.of().formatHex(arrival.frame());
         DataPath.Passage result;
         try {
             result = path.pass(hook, arrival.side(), arrival.frame(), 0);
         } catch (KernelException failed) {
-            throw new AssertionError(text + "\nmust become\n" + Dissector.text(expected.frame()), failed);
+            throw new AssertionError(text.get() + "\nmust become\n" + Dissector.text(expected.frame()), failed);
         }
         assertThat(result.verdict()).as(text).isEqualTo(expected.verdict());
         if (expected.verdict() == Hook.Verdict.DROPPED) {
