@@ -14,6 +14,9 @@ import java.util.Random;
 /** Creates flow records and replication frames for tests. */
 final class Flows {
 
+    private static final Flow.Peer VIP = new Flow.Peer(IpAddress.parse("192.0.2.80"), 443);
+    private static final Endpoint TARGET = Endpoint.of("10.1.0.1", 8080);
+
     private Flows() {}
 
     /** A different flow for each number, all with one target. */
@@ -22,8 +25,8 @@ final class Flows {
                 Protocol.TCP,
                 new Flow.Peer(
                         new IpAddress(IpAddress.Family.V4, 0, 0x0a000000L + number / 60_000), 1 + number % 60_000),
-                new Flow.Peer(IpAddress.parse("192.0.2.80"), 443),
-                Endpoint.of("10.1.0.1", 8080),
+                VIP,
+                TARGET,
                 "web",
                 Duration.ofSeconds(5),
                 Duration.ofSeconds(1));

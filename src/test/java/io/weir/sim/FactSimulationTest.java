@@ -25,16 +25,13 @@ class FactSimulationTest {
 
     @Test
     void all_nodes_agree_after_any_sequence_of_faults() {
-        storms(1_000);
+        Seed.times(1_000, random -> storm(random).assertAllAgree());
     }
 
     @Test
     @Tag("slow")
     void all_nodes_agree_after_faults_in_ten_thousand_random_simulations() {
-        storms(Integer.getInteger("sim.seeds", 10_000));
-    }
-
-    private static void storms(int seeds) {
+        int seeds = Integer.getInteger("sim.seeds", 10_000);
         LongAdder steps = new LongAdder();
         long began = System.nanoTime();
         Seed.timesInParallel(seeds, random -> {

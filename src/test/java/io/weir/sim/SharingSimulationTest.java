@@ -143,7 +143,7 @@ class SharingSimulationTest {
 
     @Test
     void all_nodes_converge_after_state_sharing_is_randomly_disabled_and_enabled_again() {
-        Seed.timesInParallel(500, random -> {
+        Seed.times(500, random -> {
             FactCluster cluster = new FactCluster(random, 2 + random.nextInt(3));
             cluster.world().faults(random.nextBoolean() ? Faults.BAD : Faults.NONE);
             Chaos.unleash(cluster.world(), random.nextInt(3), 8_000);

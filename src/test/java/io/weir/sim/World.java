@@ -227,7 +227,7 @@ public final class World {
     }
 
     SimHost host(NodeId id) {
-        return Objects.requireNonNull(hosts.get(id), "no node " + id);
+        return Objects.requireNonNull(hosts.get(id), () -> "no node " + id);
     }
 
     long delay() {
