@@ -261,7 +261,7 @@ public final class DataPathTables implements AutoCloseable {
         long jiffies = (long) (seconds * Setup.HZ);
         whileExpiryRests(() -> buckets((index, bucket) -> {
             ways(index, bucket, record -> age(record, jiffies));
-            map(MapShape.FLOWS).update(number(index), bucket);
+            map(MapShape.FLOWS).put(index, bucket);
         }));
         rewrite(map(MapShape.FRAGMENTS), fragment -> earlier(FlowRecords.Fragment.SEEN, fragment, jiffies));
         rewrite(
@@ -309,10 +309,6 @@ public final class DataPathTables implements AutoCloseable {
         }
     }
 
-    private static MemorySegment number(int value) {
-        return Installation.number(value, Arena.ofAuto());
-    }
-
     /** Removes all flows and their data, and sets their number to 0. Other counters stay. */
     public void clear() {
         limitTotals(totals);
@@ -333,7 +329,7 @@ public final class DataPathTables implements AutoCloseable {
 
     /** Empties only the flow table. */
     void clearFlows() {
-        buckets((index, bucket) -> map(MapShape.FLOWS).update(number(index), bucket.fill((byte) 0)));
+        buckets((index, bucket) -> map(MapShape.FLOWS).put(index, bucket.fill((byte) 0)));
     }
 
     /** Ends the flow with this client-side key, as an operator would. Returns whether the flow existed. */
@@ -390,12 +386,18 @@ public final class DataPathTables implements AutoCloseable {
         }
     }
 
+    /** Visits a copy of each bucket that is not all zero. */
     private void buckets(BiConsumer<Integer, MemorySegment> consumer) {
         try (Arena arena = Arena.ofConfined()) {
+            MemorySegment key = arena.allocate(JAVA_INT);
             MemorySegment bucket = FlowAbi.FlowBucket.LAYOUT.allocate(arena);
+            MemorySegment zero = FlowAbi.FlowBucket.LAYOUT.allocate(arena);
             for (int index = 0; index < Math.max(buckets, NEIGHBOURS); index++) {
-                map(MapShape.FLOWS).lookup(arena.allocateFrom(JAVA_INT, index), bucket);
-                consumer.accept(index, bucket);
+                key.set(JAVA_INT, 0, index);
+                map(MapShape.FLOWS).lookup(key, bucket);
+                if (bucket.mismatch(zero) >= 0) {
+                    consumer.accept(index, bucket);
+                }
             }
         }
     }

@@ -43,6 +43,7 @@ final class Installation implements AutoCloseable {
     private final MappedArray words;
     private final MappedArray members;
     private final Set<Integer> portWords = new TreeSet<>();
+    private final List<Runnable> removals = new ArrayList<>();
     private int generation;
     private Set<Optional<IpAddress>> before = Set.of();
 
@@ -63,6 +64,8 @@ final class Installation implements AutoCloseable {
             targets(arena);
             groups(setup, arena);
             routes(setup, arena);
+            removals.forEach(Runnable::run);
+            removals.clear();
             names(setup, arena);
             listeners(setup, arena);
             ports(setup, arena);
@@ -246,7 +249,6 @@ final class Installation implements AutoCloseable {
     }
 
     private void names(Setup setup, Arena arena) {
-        DataPath.deleteAll(map(MapShape.SNI_ROUTES));
         MemorySegment route = ServiceAbi.Route.LAYOUT.allocate(arena);
         for (Setup.SniRoute wanted : setup.names()) {
             MemorySegment key = ServiceAbi.SniKey.LAYOUT.allocate(arena);
@@ -254,12 +256,11 @@ final class Installation implements AutoCloseable {
             key.setString(ServiceAbi.SniKey.NAME.offset(), wanted.name());
             ServiceAbi.Route.GROUP.set(route, wanted.group());
             ServiceAbi.Route.FLAGS.set(route, wanted.persistent() ? Flag.PERSISTENT.bit() : 0);
-            map(MapShape.SNI_ROUTES).update(key, route);
+            putUntilNextWrite(map(MapShape.SNI_ROUTES), key, route);
         }
     }
 
     private void listeners(Setup setup, Arena arena) {
-        DataPath.deleteAll(map(MapShape.SERVICES));
         DataPath.deleteAll(map(MapShape.RANGES));
         MemorySegment key = ServiceAbi.ServiceKey.LAYOUT.allocate(arena);
         MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
@@ -286,7 +287,7 @@ final class Installation implements AutoCloseable {
                                 | (listener.rejects() ? Flag.REJECT.bit() : 0)
                                 | (listener.ports().isOnePort() ? 0 : Flag.SAME_PORT.bit()));
                 if (listener.ports().isOnePort()) {
-                    map(MapShape.SERVICES).update(key, service);
+                    putUntilNextWrite(map(MapShape.SERVICES), key, service);
                 } else {
                     range(listener.ports(), key, service, arena);
                 }
@@ -336,6 +337,13 @@ final class Installation implements AutoCloseable {
             word.set(ValueLayout.JAVA_LONG, 0, values.getOrDefault(index, 0L));
             map(MapShape.PORTS).update(number(index, arena), word);
         }
+    }
+
+    /** Adds an entry that the next write removes by its key. Searching a large hash map for its keys is slow. */
+    private void putUntilNextWrite(BpfMap map, MemorySegment key, MemorySegment value) {
+        map.update(key, value);
+        MemorySegment copy = Arena.ofAuto().allocate(key.byteSize(), 8).copyFrom(key);
+        removals.add(() -> map.delete(copy));
     }
 
     private BpfMap map(String name) {

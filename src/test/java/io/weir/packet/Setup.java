@@ -393,14 +393,16 @@ public record Setup(
      * connections. Otherwise they are the targets that only keep their existing UDP flows.
      */
     public List<Integer> members(Slice slice, boolean taking) {
-        return Arrays.stream(Role.values())
-                .filter(Role::isTarget)
-                .map(role -> index(role, slice.family()))
-                .filter(target -> slots.getOrDefault(slice, List.of()).contains(target)
-                        ? taking
-                        : taking ? !withheld.containsKey(target) : withheld.getOrDefault(target, false))
-                .sorted()
-                .toList();
+        List<Integer> table = slots.getOrDefault(slice, List.of());
+        List<Integer> members = new ArrayList<>();
+        for (Role role : Role.values()) {
+            int target = index(role, slice.family());
+            boolean takes = table.contains(target) || !withheld.containsKey(target);
+            if (role.isTarget() && (taking ? takes : !takes && withheld.get(target))) {
+                members.add(target);
+            }
+        }
+        return members;
     }
 
     public Setup withNames(SniRoute... others) {

@@ -26,7 +26,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -291,7 +290,6 @@ final class Histories {
     private Arrival fromTarget(Model model) {
         List<Flow> flows = model.memory.table.flows().stream()
                 .filter(flow -> flow.state != Tables.State.REPLACED)
-                .sorted(Comparator.comparing(flow -> flow.answer().toString()))
                 .toList();
         if (flows.isEmpty()) {
             return fromClient();

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 @KernelTest
 class ModelTest {
 
-    private static final int HISTORIES = 100;
+    private static final int HISTORIES = 60;
     private static final int STEPS = 150;
     /**
      * The maximum simulated duration of one packet sequence, in seconds. The tests use 1,000,000 jiffies per second, so

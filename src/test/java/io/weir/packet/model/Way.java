@@ -7,6 +7,8 @@ import io.weir.packet.Mac;
 import io.weir.packet.Role;
 import io.weir.packet.Side;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -16,6 +18,8 @@ import java.util.Optional;
  * @param next the MAC address of the next hop
  */
 record Way(Reason obstacle, Side side, Mac next) {
+
+    private static final Map<String, Cidr> NETWORKS = new HashMap<>();
 
     private static Way none(Reason obstacle) {
         return new Way(obstacle, Side.LOOPBACK, Mac.NONE);
@@ -120,7 +124,7 @@ record Way(Reason obstacle, Side side, Mac next) {
     }
 
     private static boolean isIn(IpAddress address, String v4, String v6) {
-        Cidr network = Cidr.parse(address.family() == IpAddress.Family.V4 ? v4 : v6);
+        Cidr network = NETWORKS.computeIfAbsent(address.family() == IpAddress.Family.V4 ? v4 : v6, Cidr::parse);
         return network.contains(address);
     }
 }
