@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.cli.PinnedNode;
 import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -26,12 +27,14 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Tests how a node diagnoses failed connections. The node has one proxy for each kind of failure. */
+/**
+ * Tests how a node diagnoses failed connections. The node has one proxy for each kind of failure. The tests of {@link
+ * TraceCases} use the same node.
+ */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-class DiagnosisTest {
+class DiagnosisTest extends TraceCases {
 
-    private static final String STRANGER = "192.0.2.11";
     private static final String PROXIES = """
             {:name "web" :listen {:addresses ["192.0.2.80" "2001:db8::80"] :port 80} :deny ["192.0.2.11"]
              :default-target [{:ip "10.80.1.2" :port 80 :weight 3} {:ip "10.80.2.2" :port 80 :weight 1} {:ip "fd80:1::2" :port 80 :weight 1}]}
@@ -44,6 +47,7 @@ class DiagnosisTest {
             {:name "names" :listen {:address "192.0.2.80" :port 87} :default-target "10.80.1.2:80"
              :sni-routes [{:sni-hostname "*.shop.test" :target "10.80.2.2:80"}]}
             {:name "flooded" :listen {:address "192.0.2.80" :port 88} :allow ["203.0.113.0/24"] :default-target "10.80.1.2:80"}
+            {:name "traced" :listen {:address "192.0.2.80" :port 89} :allow ["203.0.113.0/24"] :default-target "10.80.1.2:80"}
             {:name "astray" :listen {:address "192.0.2.80" :port 90} :default-target "10.99.0.2:80"}
             {:name "first" :listen {:address "192.0.2.80" :port 91} :default-target "10.80.1.2:80"}
             {:name "second" :listen {:address "192.0.2.80" :port 92} :default-target "10.80.1.2:80"}
@@ -60,29 +64,38 @@ class DiagnosisTest {
     private static Console console;
     private static Program node;
 
+    DiagnosisTest() {
+        super(site, weir);
+    }
+
     @BeforeAll
     static void start() {
         site = Site.twoArm(2, Site.Frames.WHOLE);
         weir = new Weir(site.balancer(), "weir");
         console = new Console(site.balancer());
-        site.client().address("eth0", STRANGER + "/24", "192.0.2.12/24");
+        site.client().address("eth0", STRANGER + "/24", "192.0.2.12/24", "192.0.2.13/24");
         List.of(80, 83, 84).forEach(port -> Backend.start(site.serverHost(1), "web1", port));
         List.of(80, 82, 98).forEach(port -> Backend.start(site.serverHost(2), "web2", port));
         run();
     }
 
     private static void run() {
-        node = weir.begin(configuration());
+        node = weir.begin(configuration("native"));
         node.await(line -> line.contains(" ready: "));
     }
 
-    private static String configuration() {
+    @Override
+    String configurationFor(String mode) {
+        return configuration(mode);
+    }
+
+    private static String configuration(String mode) {
         return """
                 {:proxies [%s]
-                 :settings {:pin-path "%s" :xdp-mode :native :admin-api {:enabled true} :syn-timeout-sec 1 :vrrp-notify-fifo "%s"
+                 :settings {:pin-path "%s" :xdp-mode :%s :admin-api {:enabled true} :syn-timeout-sec 1 :vrrp-notify-fifo "%s"
                             :closing-timeout-sec 600 :access-log {:enabled true :path "%s"}}}
                 """.formatted(
-                PROXIES, weir.pins(), site.lab().file("vrrp"), site.lab().file("access.log"));
+                PROXIES, weir.pins(), mode, site.lab().file("vrrp"), site.lab().file("access.log"));
     }
 
     @AfterAll
@@ -144,12 +157,14 @@ class DiagnosisTest {
         datagrams.ask();
         Await.until(
                 "the datagrams have ended",
-                () -> weir.status()
-                        .path("targets")
-                        .valueStream()
-                        .anyMatch(target -> target.path("target-id").asText().equals("10.80.2.2:82")
-                                && target.path("opened").asInt() == 1
-                                && target.at("/volume/active").asInt() == 0));
+                () -> weir.directly(PinnedNode::status).targets().stream()
+                        .anyMatch(target -> target.targetId().equals("10.80.2.2:82")
+                                && target.opened() == 1
+                                && target.volume().active() == 0));
+        assertThat(weir.status().path("targets"))
+                .anyMatch(target -> target.path("target-id").asText().equals("10.80.2.2:82")
+                        && target.path("opened").asInt() == 1
+                        && target.at("/volume/active").asInt() == 0);
         run();
 
         assertThat(console.get("connections/failed?proxy=unseen").findValuesAsText("failure"))

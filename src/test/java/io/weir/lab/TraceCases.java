@@ -3,7 +3,6 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -12,56 +11,34 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests {@code weir trace} on a node that forwards some packets and denies others. */
-@LabTest
-@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-class TraceTest {
+/**
+ * Tests {@code weir trace} on the node of {@link DiagnosisTest}. These tests run after that class's own, because the
+ * packets that they send would add to the failures that it counts.
+ */
+abstract class TraceCases {
 
-    private static final String STRANGER = "192.0.2.11";
-    private static final String PROXIES = """
-            {:name "web" :listen {:addresses ["192.0.2.80" "2001:db8::80"] :port 80} :deny ["192.0.2.11"]
-             :default-target [{:ip "10.80.1.2" :port 80 :weight 3} {:ip "10.80.2.2" :port 80 :weight 1} {:ip "fd80:1::2" :port 80 :weight 1}]}
-            {:name "turns" :listen {:address "192.0.2.80" :port 86} :algorithm :round-robin :mode :full-nat :default-target ["10.80.1.2:80" "10.80.2.2:80"]}
-            {:name "traced" :listen {:address "192.0.2.80" :port 89} :allow ["203.0.113.0/24"] :default-target "10.80.1.2:80"}
-            {:name "first" :listen {:address "192.0.2.80" :port 91} :default-target "10.80.1.2:80"}
-            """;
+    static final String STRANGER = "192.0.2.11";
 
-    private static Site site;
-    private static Weir weir;
-    private static Console console;
+    private final Site site;
+    private final Weir weir;
+    private final Console console;
 
-    @BeforeAll
-    static void start() {
-        site = Site.twoArm(2, Site.Frames.WHOLE);
-        weir = new Weir(site.balancer(), "weir");
-        console = new Console(site.balancer());
-        site.client().address("eth0", STRANGER + "/24", "192.0.2.13/24");
-        Backend.start(site.serverHost(1), "web1", 80);
-        Backend.start(site.serverHost(2), "web2", 80);
-        weir.begin(configuration("native")).await(line -> line.contains(" ready: "));
+    TraceCases(Site site, Weir weir) {
+        this.site = site;
+        this.weir = weir;
+        this.console = new Console(site.balancer());
     }
 
-    private static String configuration(String mode) {
-        return "{:proxies [%s] :settings {:pin-path \"%s\" :xdp-mode :%s :admin-api {:enabled true}}}"
-                .formatted(PROXIES, weir.pins(), mode);
-    }
-
-    @AfterAll
-    static void stop() {
-        site.close();
-    }
+    /** Returns the node's configuration for an XDP mode. */
+    abstract String configurationFor(String mode);
 
     @Test
-    @Order(4)
+    @Order(24)
     void a_trace_filtered_by_target_omits_other_targets() throws IOException {
         Program trace = trace("--client", "192.0.2.13", "--target", "10.80.2.2", "-n", "6");
         for (int round = 0; round < 4; round++) {
@@ -75,10 +52,10 @@ class TraceTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"tc", "generic", "native"})
-    @Order(1)
+    @Order(21)
     void trace_shows_each_packet_before_and_after_translation_in_a_file_that_wireshark_reads(String mode)
             throws IOException {
-        weir.write(configuration(mode));
+        weir.write(configurationFor(mode));
         console.post("reload", "");
         assertThat(console.get("interfaces").findValuesAsText("mode")).containsOnly(mode);
         Path file = site.lab().file(mode + ".pcapng");
@@ -106,7 +83,7 @@ class TraceTest {
     }
 
     @Test
-    @Order(2)
+    @Order(22)
     void only_one_rate_limited_trace_runs_at_a_time_and_killing_the_command_ends_it() {
         Program first = trace("--client", STRANGER);
         Path kept = site.lab().write("kept.pcapng", "earlier frames");
@@ -133,7 +110,7 @@ class TraceTest {
     }
 
     @Test
-    @Order(3)
+    @Order(23)
     void tracing_an_unknown_target_or_a_removed_proxy_ends_with_an_error() {
         assertThat(weir.start(List.of(), "trace", "--target", "10.9.9.9")
                         .end()
@@ -150,7 +127,7 @@ class TraceTest {
     }
 
     @Test
-    @Order(5)
+    @Order(25)
     void a_trace_can_be_piped_into_wireshark() throws IOException {
         awaitNoTrace();
         Program piped = site.balancer()
@@ -168,7 +145,7 @@ class TraceTest {
                         out -> assertThat(out).startsWith("out: forwarded"));
     }
 
-    private static Program trace(String... options) {
+    private Program trace(String... options) {
         awaitNoTrace();
         Program trace = weir.start(
                 List.of(), Stream.concat(Stream.of("trace"), Stream.of(options)).toArray(String[]::new));
@@ -177,7 +154,7 @@ class TraceTest {
     }
 
     /** Waits until no trace runs, that is, until the trace deadline in the settings map is 0. */
-    private static void awaitNoTrace() {
+    private void awaitNoTrace() {
         Await.until(
                 "the trace has ended",
                 () -> site.balancer()
