@@ -71,9 +71,10 @@ class SniTest {
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void handshakes_for_ten_names_reach_the_right_servers_and_preserve_the_client_address(String vip) {
+        // Name the key exchange, because the system's default may be P-384, which costs several times the CPU time.
         List<String> answers = curl(
                         vip,
-                        "-Z --parallel-max 8 --parallel-immediate --http1.1 -H 'Connection: close'",
+                        "-Z --parallel-max 8 --parallel-immediate --curves X25519:P-256 --http1.1 -H 'Connection: close'",
                         "t[0-9].example.com/[1-20]")
                 .lines()
                 .toList();
@@ -95,8 +96,9 @@ class SniTest {
         // OpenSSL 3.5 and later offer the hybrid key exchange by default, so the hello takes two segments.
         for (String name : List.of("t0", "t9")) {
             String ask =
-                    "printf 'GET / HTTP/1.0\\r\\n\\r\\n' | timeout 30 openssl s_client -ign_eof -connect %s:443 -tls%s -servername %s.example.com -sess_%%s %s 2>&1"
+                    "printf 'GET / HTTP/1.0\\r\\n\\r\\n' | timeout 30 openssl s_client -ign_eof -CAfile %s -connect %s:443 -tls%s -servername %s.example.com -sess_%%s %s 2>&1"
                             .formatted(
+                                    pem,
                                     Site.VIP_V4,
                                     version.replace('.', '_'),
                                     name,
