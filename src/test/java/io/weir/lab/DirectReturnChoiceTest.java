@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
 import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -22,20 +25,27 @@ class DirectReturnChoiceTest {
     private static final int IN_RANGE = 8085;
     private static final int PERSISTENT = 9000;
 
+    /** The arguments are the addresses of the hosts near and neighbour. */
     private static final String PROXIES = """
             {:name "range" :mode :dsr :listen {:interfaces ["eth0"] :address "192.0.2.80" :port "8080-8089"}
-             :default-target [{:ip "192.0.2.21" :weight 50} {:ip "192.0.2.11" :weight 50}]
-             :source-routes [{:source "10.80.1.2/32" :target {:ip "192.0.2.11"}}]}
+             :default-target [{:ip "%1$s" :weight 50} {:ip "%2$s" :weight 50}]
+             :source-routes [{:source "10.80.1.2/32" :target {:ip "%2$s"}}]}
             {:name "persistent" :mode :dsr :session-persistence true
              :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 9000}
-             :default-target [{:ip "192.0.2.21" :port 9000 :weight 50} {:ip "192.0.2.11" :port 9000 :weight 50}]}
+             :default-target [{:ip "%1$s" :port 9000 :weight 50} {:ip "%2$s" :port 9000 :weight 50}]}
             """;
 
-    private final Office office = new Office(XdpMode.NATIVE);
+    private static Office office;
 
-    /** Sets the servers up for direct server return: each has the VIP on lo and does not answer ARP for it. */
-    @BeforeEach
-    void prepareServers() {
+    /**
+     * Sets the servers up for direct server return: each has the VIP on lo and does not answer ARP for it. Each test
+     * reaches them by different addresses, so that the shared node does not count or drain another test's targets.
+     */
+    @BeforeAll
+    static void prepareServers() {
+        office = new Office(XdpMode.NATIVE);
+        office.near.address("eth0", "192.0.2.22/24");
+        office.neighbour.address("eth0", "192.0.2.12/24");
         for (Host server : List.of(office.near, office.neighbour)) {
             server.run("sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2;"
                     + " ip addr add 192.0.2.80/32 dev lo");
@@ -43,27 +53,37 @@ class DirectReturnChoiceTest {
         }
     }
 
-    @AfterEach
-    void close() {
+    @AfterAll
+    static void close() {
         office.close();
+    }
+
+    private static void configure(String near, String neighbour, String settings) {
+        office.weir.runOrReconfigure(
+                office.configuration(PROXIES.formatted(near, neighbour), ":admin-api {:enabled true} " + settings));
     }
 
     @Test
     void listener_and_pool_options_work_in_direct_return_as_they_do_in_nat() throws IOException {
-        office.run(PROXIES, ":rate-limits {:per-source {:requests-per-sec 1 :burst 60}}");
+        configure("192.0.2.22", "192.0.2.12", ":rate-limits {:per-source {:requests-per-sec 1 :burst 60}}");
 
         assertThat(servers(open(office.client, IN_RANGE, 30))).containsOnly("near", "neighbour");
         assertThat(servers(open(office.far, IN_RANGE, 30))).containsOnly("neighbour");
         assertThat(servers(open(office.client, PERSISTENT, 30))).hasSize(1);
         assertThat(office.weir.verdict("source_limited")).isZero();
 
-        office.client.run("for i in $(seq 100); do echo | socat -u - UDP:192.0.2.80:8085; done");
-        assertThat(office.weir.verdict("source_limited")).isPositive();
+        Crowd.repeat(100, () -> {
+            try (DatagramSocket socket = office.client.in(DatagramSocket::new)) {
+                socket.send(new DatagramPacket(new byte[1], 1, new InetSocketAddress(Site.VIP_V4, IN_RANGE)));
+                return null;
+            }
+        });
+        Await.until("datagrams are limited", () -> office.weir.verdict("source_limited") > 0);
     }
 
     @Test
     void direct_server_return_counts_open_connections_for_least_connections_and_for_draining() throws IOException {
-        office.run(PROXIES, ":admin-api {:enabled true} :load-balancing {:algorithm :least-connections }");
+        configure("192.0.2.21", "192.0.2.11", ":load-balancing {:algorithm :least-connections }");
         List<Conversation> held = open(office.far, IN_RANGE, 20);
         assertThat(servers(open(office.client, IN_RANGE, 15))).containsOnly("near");
 

@@ -10,14 +10,18 @@ import io.weir.model.Desired;
 import io.weir.model.Settings.XdpMode;
 import io.weir.node.host.Finding;
 import io.weir.testing.LabTest;
+import io.weir.testing.Run;
 import io.weir.testing.TunnelEnd;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -35,7 +39,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @ParameterizedClass(name = "{0}")
-@EnumSource(names = {"TC", "NATIVE", "GENERIC"})
+@EnumSource(names = {"NATIVE", "GENERIC", "TC"})
 class DirectReturnTest {
 
     private static final int BY_MAC = Site.SERVER_PORT;
@@ -64,20 +68,20 @@ class DirectReturnTest {
             new Tunnel("gue", false, 7013),
             new Tunnel("gue", true, 7014));
 
-    /** Caches each proxy's server setup script from {@code weir backend}. All XDP modes use the same script. */
-    private static final Map<String, String> SCRIPTS = new HashMap<>();
+    private static final String SETTINGS = ":admin-api {:enabled true} :health-check-enabled true"
+            + " :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 1000}";
 
     private static Office office;
 
     @Parameter
     XdpMode mode;
 
-    @BeforeParameterizedClassInvocation
-    static void build(XdpMode mode) throws IOException {
-        office = new Office(mode);
+    @BeforeAll
+    static void build() {
+        office = new Office(XdpMode.NATIVE);
         office.weir.write(office.configuration(proxies(), ""));
         for (String proxy : List.of("p8080-4", "p8080-6")) {
-            String script = SCRIPTS.computeIfAbsent(proxy, DirectReturnTest::backendScript);
+            String script = backendScript(proxy);
             List.of(office.near, office.far).forEach(server -> server.run(script));
         }
         office.far.run(TunnelEnd.command("eth0", office.lab.file("unwrap.o")));
@@ -90,9 +94,43 @@ class DirectReturnTest {
         TUNNELS.forEach(tunnel -> Tenant.start(office.far, "far", tunnel.bulkPort()));
         Tenant.start(office.neighbour, "unprepared", 7003);
         Tenant.start(office.near, "without a tunnel", 7005);
-        office.run(
-                proxies(),
-                ":health-check-enabled true :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 1000} :admin-api {:enabled true} ");
+    }
+
+    /**
+     * Switches the shared node to another XDP mode. Nothing of an earlier mode applies afterwards: the proxies are
+     * removed together with their health, the neighbours are forgotten, and the client uses other ports.
+     */
+    @BeforeParameterizedClassInvocation
+    static void switchTo(XdpMode mode) {
+        if (mode != XdpMode.NATIVE) { // native mode comes first, and the network is built for it
+            configure("", mode);
+            assertThat(health()).isEmpty();
+            adaptLinks(mode);
+        }
+        int firstPort = 25_000 + 10_000 * mode.ordinal();
+        office.client.run("sysctl -qw net.ipv4.ip_local_port_range='%d %d'".formatted(firstPort, firstPort + 9_999));
+        office.balancer.run("ip neigh flush all");
+        configure(proxies(), mode);
+        assertThat(office.weir.attachedAs("eth0")).isEqualToIgnoringCase(mode.name());
+    }
+
+    private static void configure(String proxies, XdpMode mode) {
+        office.weir.runOrReconfigure(office.configuration(proxies, SETTINGS)
+                .replace(":native", ":" + mode.name().toLowerCase(Locale.ROOT)));
+    }
+
+    /** Removes the switch's XDP program, which only native mode needs. For TC mode, also enables all offloads. */
+    private static void adaptLinks(XdpMode mode) {
+        String prefix = office.balancer.namespace().replaceFirst("lb$", "");
+        Run.command("ip", "-n", prefix + "switch", "link", "set", "p-lb", "xdp", "off");
+        if (mode == XdpMode.TC) {
+            for (String host : List.of("switch", "lb", "router", "client", "neighbour", "near", "far")) {
+                Run.command("ip", "netns", "exec", prefix + host, "sh", "-ec", """
+                        for link in $(ip -br link show type veth | cut -d@ -f1 | grep -v ^weir-); do
+                          ethtool -K $link tx on tso on gso on gro off
+                        done""");
+            }
+        }
     }
 
     /** Returns the commands that prepare a server, without the systemd unit. */
@@ -115,7 +153,7 @@ class DirectReturnTest {
                         7005, new Office.At(Office.NEAR.v6(), Office.NEAR.v4()), 7005, DSR + ":encapsulation :gue");
     }
 
-    @AfterParameterizedClassInvocation
+    @AfterAll
     static void close() {
         office.close();
     }
@@ -140,6 +178,15 @@ class DirectReturnTest {
         }
     }
 
+    /** Undoes the small MTU of the bulk test, so that the load balancer has to learn it again in the next mode. */
+    @AfterParameterizedClassInvocation
+    static void restoreMtu() {
+        office.router.run("ip link set far mtu 1500");
+        office.far.run("ip route change default via 10.80.1.1; ip -6 route change default via fd80:1::1");
+        List.of(office.balancer, office.client)
+                .forEach(host -> host.run("ip route flush cache; ip -6 route flush cache"));
+    }
+
     @Test
     @Order(4)
     void bulk_data_arrives_intact_through_a_tunnel_with_an_mtu_of_1400() throws Exception {
@@ -155,6 +202,9 @@ class DirectReturnTest {
                         .as("%s", tunnel)
                         .contains(" mtu " + (1400 - tunnel.overhead(vip)));
             }
+        }
+        for (String server : Office.FAR.both()) {
+            assertThat(office.balancer.run("ip route get " + server)).contains(" mtu 1400");
         }
     }
 

@@ -6,5 +6,5 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the combinations of topology and XDP mode that {@link ShapesTest} omits. */
 @Tag("slow")
-@CsvSource({"ONE_ARM, TC", "TWO_ARM, NATIVE", "ONE_ARM, GENERIC"})
+@CsvSource({"ONE_ARM, TC", "ONE_ARM, GENERIC", "TWO_ARM, NATIVE"})
 class OtherShapesTest extends ShapesTest {}

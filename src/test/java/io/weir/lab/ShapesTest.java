@@ -6,7 +6,7 @@ import io.weir.lab.Site.Frames;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
-import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests small exchanges, fragments and bulk data in both families, for several topologies and XDP modes. */
 @LabTest
 @ParameterizedClass(name = "{0}, {1}")
-@CsvSource({"TWO_ARM, TC", "ONE_ARM, NATIVE", "TWO_ARM, GENERIC"})
+@CsvSource({"TWO_ARM, TC", "TWO_ARM, GENERIC", "ONE_ARM, NATIVE"})
 class ShapesTest {
 
     private static final int FEW = 30;
@@ -28,6 +28,9 @@ class ShapesTest {
         TWO_ARM
     }
 
+    private record Network(Shape shape, Frames frames) {}
+
+    private static Network network;
     private static Site site;
     private static Weir weir;
     private static Echo echo;
@@ -38,19 +41,30 @@ class ShapesTest {
     @Parameter(1)
     XdpMode mode;
 
+    /** Consecutive rows that need the same network share it, together with its node. */
     @BeforeParameterizedClassInvocation
     static void run(Shape shape, XdpMode mode) {
-        Frames frames = mode == XdpMode.NATIVE ? Frames.WHOLE : Frames.OFFLOADED;
-        site = shape == Shape.TWO_ARM ? Site.twoArm(2, frames) : Site.oneArm(2, frames);
-        echo = Echo.serve(site.serverHost(1), BULK_MEGABYTES);
-        weir = new Weir(site.balancer(), "weir");
-        weir.run(site.withEcho(site.desired(Settings.DEFAULT.withXdpMode(mode), 50, 50)));
+        Network wanted = new Network(shape, mode == XdpMode.NATIVE ? Frames.WHOLE : Frames.OFFLOADED);
+        if (!wanted.equals(network)) {
+            close();
+            site = shape == Shape.TWO_ARM ? Site.twoArm(2, wanted.frames()) : Site.oneArm(2, wanted.frames());
+            network = wanted;
+            echo = Echo.serve(site.serverHost(1), BULK_MEGABYTES);
+            weir = new Weir(site.balancer(), "weir");
+        }
+        // Each mode has its own client ports, so that new connections never match flows of an earlier mode.
+        int firstPort = 25_000 + 10_000 * mode.ordinal();
+        site.client().run("sysctl -qw net.ipv4.ip_local_port_range='%d %d'".formatted(firstPort, firstPort + 9_999));
+        weir.runOrReconfigure(weir.text(site.withEcho(site.desired(Settings.DEFAULT.withXdpMode(mode), 50, 50))));
         assertThat(weir.attachedAs("front")).isEqualToIgnoringCase(mode.name());
     }
 
-    @AfterParameterizedClassInvocation
+    @AfterAll
     static void close() {
-        site.close();
+        if (network != null) {
+            network = null;
+            site.close();
+        }
     }
 
     @ParameterizedTest
