@@ -14,32 +14,56 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /** Tests a node on a host with other nodes and network namespaces, and with interfaces that get renamed. */
 @LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SharedHostTest {
 
     private static final String OTHER_VIP = "198.51.100.80";
 
+    private static Site site;
+    private static Weir weir;
+    private static Program node;
+
+    @BeforeAll
+    static void start() {
+        site = Site.twoArm(1, Frames.OFFLOADED);
+        weir = new Weir(site.balancer(), "weir");
+        node = weir.run(site.desired(Settings.DEFAULT, 100));
+    }
+
+    @AfterAll
+    static void stop() {
+        site.close();
+    }
+
     @Test
-    void two_nodes_on_one_host_serve_and_detach_independently() throws Exception {
-        try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
-            Host other = site.lab().host("other");
-            site.lab().link(site.balancer(), "side", other, "eth0");
-            site.balancer().address("side", "198.51.100.1/24", OTHER_VIP + "/32");
+    void two_nodes_on_one_host_serve_and_detach_without_disturbing_each_other_or_another_namespace() throws Exception {
+        try (Site elsewhere = Site.twoArm(1, Frames.OFFLOADED)) {
+            Host balancer = elsewhere.balancer();
+            Host other = elsewhere.lab().host("other");
+            elsewhere.lab().link(balancer, "side", other, "eth0");
+            balancer.address("side", "198.51.100.1/24", OTHER_VIP + "/32");
             other.address("eth0", "198.51.100.10/24");
             other.defaultRoute("198.51.100.1");
-            site.balancer().run("sysctl -qw net.ipv4.ip_forward=0 net.ipv6.conf.all.forwarding=0");
-            List<String> before = Traces.of(site.balancer());
+            balancer.run("sysctl -qw net.ipv4.ip_forward=0 net.ipv6.conf.all.forwarding=0");
+            List<String> before = Traces.of(balancer);
 
-            Weir first = new Weir(site.balancer(), "first");
-            Weir second = new Weir(site.balancer(), "second");
-            Program leaving = first.run(site.desired(Settings.DEFAULT, 100));
-            Program node = second.run(aside(site));
-            assertThat(ask(site.client(), Site.VIP_V4)).isEqualTo("web1");
-            assertThat(ask(site.client(), Site.VIP_V6)).isEqualTo("web1");
+            Weir first = new Weir(balancer, "weir");
+            Weir second = new Weir(balancer, "second");
+            Program leaving = first.run(elsewhere.desired(Settings.DEFAULT, 100));
+            Program staying = second.run(aside(elsewhere));
+            assertThat(ask(elsewhere.client(), Site.VIP_V4)).isEqualTo("web1");
+            assertThat(ask(elsewhere.client(), Site.VIP_V6)).isEqualTo("web1");
             assertThat(ask(other, OTHER_VIP)).isEqualTo("web1");
+            assertThat(ask(site.client(), Site.VIP_V4)).isEqualTo("web1");
 
             try (Conversation lasting = Conversation.tcp(other, OTHER_VIP, Site.PORT)) {
                 assertThat(lasting.ask()).isEqualTo("web1");
@@ -48,55 +72,48 @@ class SharedHostTest {
                 assertThat(lasting.ask()).isEqualTo("web1");
                 assertThat(ask(other, OTHER_VIP)).isEqualTo("web1");
             }
-            node.stop();
+            staying.stop();
             second.detach();
-            assertThat(Traces.of(site.balancer())).containsExactlyElementsOf(before);
+            assertThat(Traces.of(balancer)).containsExactlyElementsOf(before);
+            assertThat(ask(site.client(), Site.VIP_V6)).isEqualTo("web1");
+            assertThat(node.isAlive()).isTrue();
         }
     }
 
     @Test
-    void a_node_cannot_disturb_or_take_over_the_pinned_maps_of_another_network_namespace() throws Exception {
-        try (Site site = Site.twoArm(1, Frames.OFFLOADED);
-                Site elsewhere = Site.twoArm(1, Frames.OFFLOADED)) {
-            Weir weir = new Weir(site.balancer(), "weir");
-            Weir stranger = new Weir(elsewhere.balancer(), "weir");
-            Program node = weir.run(site.desired(Settings.DEFAULT, 100));
-            Program other = stranger.run(elsewhere.desired(Settings.DEFAULT, 100));
-            assertThat(ask(site.client(), Site.VIP_V4)).isEqualTo("web1");
-            assertThat(ask(elsewhere.client(), Site.VIP_V4)).isEqualTo("web1");
-
-            other.stop();
-            stranger.detach();
-            assertThat(ask(site.client(), Site.VIP_V6)).isEqualTo("web1");
-            assertThat(node.isAlive()).isTrue();
-
-            node.kill();
-            Program.End end = new Weir(site.client(), "weir")
-                    .begin(site.desired(Settings.DEFAULT, 100))
-                    .end();
-            assertThat(end.status()).isEqualTo(1);
-            assertThat(end.errors())
-                    .anyMatch(line -> line.contains(data(weir) + " is attached in another network namespace"));
-            assertThat(ask(site.client(), Site.VIP_V4)).isEqualTo("web1");
-        }
+    @Order(Integer.MAX_VALUE) // kills the shared node
+    void a_node_cannot_take_over_the_pinned_maps_of_another_network_namespace() throws Exception {
+        node.kill();
+        Program.End end = new Weir(site.client(), "weir")
+                .begin(site.desired(Settings.DEFAULT, 100))
+                .end();
+        assertThat(end.status()).isEqualTo(1);
+        assertThat(end.errors())
+                .anyMatch(line -> line.contains(data(weir) + " is attached in another network namespace"));
+        assertThat(ask(site.client(), Site.VIP_V4)).isEqualTo("web1");
     }
 
     @Test
     void a_renamed_interface_is_attached_again_when_its_name_is_restored() throws Exception {
-        try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
-            Weir weir = new Weir(site.balancer(), "weir");
-            Program node = weir.run(site.desired(Settings.DEFAULT.withXdpMode(XdpMode.TC), 100));
-            renameAndRestore(site, weir, XdpMode.TC);
+        try {
+            switchTo(XdpMode.TC);
+            renameAndRestore(XdpMode.TC);
 
             site.cables().forEach(Link::withoutOffloads);
-            weir.reconfigure(weir.text(site.desired(Settings.DEFAULT.withXdpMode(XdpMode.NATIVE), 100)));
-            renameAndRestore(site, weir, XdpMode.NATIVE);
-
-            assertThat(node.errors()).noneMatch(line -> line.startsWith("\tat "));
+            switchTo(XdpMode.NATIVE);
+            renameAndRestore(XdpMode.NATIVE);
+        } finally {
+            switchTo(XdpMode.AUTO);
+            site.cables().forEach(Link::withOffloads);
         }
+        assertThat(node.errors()).noneMatch(line -> line.startsWith("\tat "));
     }
 
-    private static void renameAndRestore(Site site, Weir weir, XdpMode mode) throws IOException {
+    private static void switchTo(XdpMode mode) {
+        weir.reconfigure(weir.text(site.desired(Settings.DEFAULT.withXdpMode(mode), 100)));
+    }
+
+    private static void renameAndRestore(XdpMode mode) throws IOException {
         assertThat(weir.attachedAs("front")).isEqualToIgnoringCase(mode.name());
         assertThat(ask(site.client(), Site.VIP_V4)).as("before, in %s", mode).isEqualTo("web1");
 
