@@ -2,12 +2,17 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.cli.doctor.PeerChecks;
+import io.weir.config.ConfigFile;
+import io.weir.model.Desired;
+import io.weir.node.host.Finding;
 import io.weir.node.host.RuntimeFile;
 import io.weir.node.vip.VipWatch;
 import io.weir.policy.VipRole;
 import io.weir.testing.LabTest;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code weir doctor} on the backup host of an HA pair, where Weir and keepalived are running. */
@@ -57,8 +62,10 @@ class DoctorLabTest {
                     .allMatch(line -> line.endsWith(" 0"));
 
             lab.write("keyring", OTHER_KEY + "\n" + KEY);
-            assertThat(String.join("\n", weir.start(List.of(), "doctor", file).finish()))
-                    .contains("! the peer 10.0.0.251:7946 lacks the first key");
+            assertThat(checkPeers(lb, configuration(lab, weir, "10.0.0.80", seeds)))
+                    .noneMatch(finding -> finding.level() == Finding.Level.PROBLEM)
+                    .anyMatch(finding -> finding.level() == Finding.Level.WARNING
+                            && finding.text().startsWith("the peer 10.0.0.251:7946 lacks the first key"));
 
             lab.write("keyring", OTHER_KEY);
             lab.write("asked.edn", configuration(lab, weir, "10.0.0.81", seeds + " \"10.0.0.1:7946\""));
@@ -89,6 +96,15 @@ class DoctorLabTest {
                             "drops VRRP adverts",
                             "drops connections from peers");
         }
+    }
+
+    /** Runs only the doctor's checks of the keyring, because the whole command also loads the BPF programs. */
+    private static List<Finding> checkPeers(Host host, String configuration) {
+        Desired desired = ConfigFile.parse(configuration, "asked.edn");
+        return host.in(() -> {
+            PeerChecks checks = new PeerChecks(desired.settings().control().cluster());
+            return Stream.concat(checks.peers().stream(), checks.ownNode().stream()).toList();
+        });
     }
 
     private static String configuration(Lab lab, Weir weir, String vip, String seeds) {
