@@ -1,22 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir;
 
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.base.DescribedPredicate;
-import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,9 +65,7 @@ class ArchitectureTest {
             uses("model"),
             uses("linux"));
 
-    private static final JavaClasses WEIR = new ClassFileImporter()
-            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            .importPackages("io.weir");
+    private static final List<CompiledClass> WEIR = CompiledClass.ofProgram();
 
     private static Map.Entry<String, List<String>> uses(String name, String... others) {
         return Map.entry(name, List.of(others));
@@ -83,17 +78,8 @@ class ArchitectureTest {
     @ParameterizedTest
     @MethodSource("topLevelPackages")
     void a_top_level_package_uses_only_the_listed_packages(String name) {
-        DescribedPredicate<JavaClass> forbidden = DescribedPredicate.describe(
-                "are in packages that " + name + " may not use",
-                type -> type.getPackageName().startsWith("io.weir")
-                        && !topLevel(type).equals(name)
-                        && !MAY_USE.get(name).contains(topLevel(type)));
-        noClasses()
-                .that()
-                .resideInAPackage("io.weir." + name + "..")
-                .should()
-                .dependOnClassesThat(forbidden)
-                .check(WEIR);
+        assertUsesOnly(
+                in(name + ".."), used -> topLevel(used).equals(name) || MAY_USE.get(name).contains(topLevel(used)));
     }
 
     /**
@@ -112,56 +98,84 @@ class ArchitectureTest {
         "dataplane.abi.., model.. engine linux.. dataplane.abi..",
     })
     void a_self_contained_package_uses_only_the_listed_packages(String name, String allowed) {
-        DescribedPredicate<JavaClass> listed = JavaClass.Predicates.resideInAnyPackage(
-                Stream.of(allowed.split(" ")).map(other -> "io.weir." + other).toArray(String[]::new));
-        noClasses()
-                .that()
-                .resideInAPackage("io.weir." + name)
-                .should()
-                .dependOnClassesThat(
-                        JavaClass.Predicates.resideInAPackage("io.weir..").and(DescribedPredicate.not(listed)))
-                .check(WEIR);
+        assertUsesOnly(in(name), in(allowed.split(" ")));
     }
 
     @Test
     void the_api_stats_and_cli_packages_do_not_use_engine_internals() {
-        noClasses()
-                .that()
-                .resideInAnyPackage("io.weir.admin..", "io.weir.api..", "io.weir.stats..", "io.weir.cli.commands..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage("io.weir.engine.*..")
-                .check(WEIR);
+        assertUsesOnly(
+                in("admin..", "api..", "stats..", "cli.commands.."),
+                in("engine").or(in("engine..").negate()));
     }
 
     @Test
     void no_packages_form_a_cycle() {
-        slices().matching("io.weir.(**)").should().beFreeOfCycles().check(WEIR);
-        slices().matching("io.weir.(*)..").should().beFreeOfCycles().check(WEIR);
+        assertNoCycle(ArchitectureTest::packageOf);
+        assertNoCycle(ArchitectureTest::topLevel);
     }
 
     @Test
     void every_package_has_a_dependency_rule_and_a_package_info_file() {
-        assertThat(WEIR.stream().map(ArchitectureTest::topLevel).filter(name -> !name.isEmpty()))
+        assertThat(WEIR.stream().map(type -> topLevel(type.name())).distinct().filter(name -> !name.isEmpty()))
                 .hasSameElementsAs(MAY_USE.keySet());
-        assertThat(WEIR.stream().map(JavaClass::getPackageName).distinct())
+        assertThat(WEIR.stream().map(type -> packageOf(type.name())).distinct())
                 .allSatisfy(name -> assertThat(Path.of("src/main/java", name.replace('.', '/'), "package-info.java"))
                         .isRegularFile());
     }
 
     @Test
     void class_names_are_unique_except_in_the_released_java_api() {
-        Map<String, Set<String>> packagesByName = WEIR.stream()
-                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
-                .collect(groupingBy(JavaClass::getSimpleName, mapping(JavaClass::getPackageName, toSet())));
-        assertThat(packagesByName.keySet().stream()
-                        .filter(name -> packagesByName.get(name).size() > 1))
+        Map<String, Set<String>> classesByName = WEIR.stream()
+                .filter(type -> !type.name().contains("$") && !type.shortName().equals("package-info"))
+                .collect(groupingBy(CompiledClass::shortName, mapping(CompiledClass::name, toSet())));
+        assertThat(classesByName.keySet().stream()
+                        .filter(name -> classesByName.get(name).size() > 1))
                 .containsExactlyInAnyOrder("Cluster", "Connections");
     }
 
+    /** Both predicates take the name of a class. */
+    private static void assertUsesOnly(Predicate<String> users, Predicate<String> allowed) {
+        List<CompiledClass> checked =
+                WEIR.stream().filter(type -> users.test(type.name())).toList();
+        assertThat(checked).isNotEmpty();
+        assertThat(checked.stream()
+                        .flatMap(type ->
+                                type.uses().stream().filter(allowed.negate()).map(used -> type.name() + " uses " + used)))
+                .isEmpty();
+    }
+
+    /** Removes packages that use none of the remaining ones, or that none of them uses. Only cycles can remain. */
+    private static void assertNoCycle(UnaryOperator<String> packageOfClass) {
+        Map<String, Set<String>> uses = new HashMap<>();
+        for (CompiledClass type : WEIR) {
+            uses.computeIfAbsent(packageOfClass.apply(type.name()), _ -> new HashSet<>())
+                    .addAll(type.uses().stream().map(packageOfClass).toList());
+        }
+        uses.forEach((name, used) -> used.remove(name));
+        Predicate<String> isOutsideCycles = name ->
+                uses.get(name).isEmpty() || uses.values().stream().noneMatch(used -> used.contains(name));
+        while (uses.keySet().removeIf(isOutsideCycles)) {
+            uses.values().forEach(used -> used.retainAll(uses.keySet()));
+        }
+        assertThat(uses).as("packages in a cycle, with the packages that they use").isEmpty();
+    }
+
+    /** Selects the classes of packages below io.weir. A name that ends in two dots includes the subpackages. */
+    private static Predicate<String> in(String... packages) {
+        return type -> Stream.of(packages)
+                .map(name -> "io.weir." + name)
+                .anyMatch(name -> name.endsWith("..")
+                        ? type.startsWith(name.replace("..", "."))
+                        : packageOf(type).equals(name));
+    }
+
+    private static String packageOf(String type) {
+        return type.substring(0, type.lastIndexOf('.'));
+    }
+
     /** Returns the name of the class's package directly below io.weir, or "" for a class in io.weir itself. */
-    private static String topLevel(JavaClass type) {
-        String[] parts = type.getPackageName().split("\\.");
+    private static String topLevel(String type) {
+        String[] parts = packageOf(type).split("\\.");
         return parts.length > 2 ? parts[2] : "";
     }
 }

@@ -3,21 +3,17 @@ package io.weir.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.domain.JavaAccess;
-import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.core.importer.Location;
+import io.weir.CompiledClass;
 import io.weir.config.ConfigFile;
 import io.weir.probe.Probe;
 import io.weir.stats.Connections;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.MethodModel;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.DirectMethodHandleDesc;
 import java.lang.reflect.Method;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,14 +43,7 @@ class HiddenFieldsTest {
             Probe.class, List.of("HealthChecks", "ProbeRoutes"),
             Connections.Page.class, List.of());
 
-    private static final JavaClasses WEIR = new ClassFileImporter()
-            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            .withImportOption(HiddenFieldsTest::mentionsHiddenFields)
-            .importPaths(Proxy.class
-                    .getProtectionDomain()
-                    .getCodeSource()
-                    .getLocation()
-                    .getPath());
+    private static final List<CompiledClass> WEIR = CompiledClass.ofProgram();
 
     private static final Desired WITH_HIDDEN_FIELDS = ConfigFile.parse("""
             {:proxies [{:name "web" :mode :full-nat :listen {:interfaces ["eth0"] :addresses ["192.0.2.1" "192.0.2.2"] :port 80}
@@ -64,37 +53,40 @@ class HiddenFieldsTest {
                         :cluster {:bind-address :auto :keyring-file "/k"}}}
             """, "hidden.edn");
 
-    /**
-     * Whether a class file mentions {@link AnnotatedList} or a record with hidden fields. Only these files are imported
-     * for analysis, because importing is slow. Skipping the rest is safe: a class file contains the name of every class
-     * that it uses.
-     */
-    private static boolean mentionsHiddenFields(Location classFile) {
-        try {
-            String content = Files.readString(Path.of(classFile.asURI()), StandardCharsets.ISO_8859_1);
-            return Stream.concat(CREATORS.keySet().stream(), Stream.of(AnnotatedList.class))
-                    .anyMatch(type -> content.contains(type.getName().replace('.', '/')));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
+    private static List<String> forbiddenConstructions(List<CompiledClass> classes) {
+        List<String> found = new ArrayList<>();
+        CREATORS.forEach((record, creators) -> classes.stream()
+                .filter(type -> type.uses().contains(record.getName()))
+                .filter(type -> !type.name().equals(record.getName()) && !creators.contains(type.shortName()))
+                .forEach(type -> type.model().methods().stream()
+                        .filter(method -> constructs(method, ClassDesc.of(record.getName())))
+                        .forEach(method -> found.add(type.name() + "." + method.methodName() + " creates " + record))));
+        return found;
     }
 
-    private static List<String> forbiddenConstructions(JavaClasses classes) {
-        return classes.stream()
-                .flatMap(type -> Stream.<JavaAccess<?>>concat(
-                        type.getConstructorCallsFromSelf().stream(), type.getConstructorReferencesFromSelf().stream()))
-                .filter(call -> CREATORS.entrySet().stream()
-                        .anyMatch(record -> call.getTargetOwner().isEquivalentTo(record.getKey())
-                                && !call.getOriginOwner().isEquivalentTo(record.getKey())
-                                && !record.getValue()
-                                        .contains(call.getOriginOwner().getSimpleName())))
-                .map(JavaAccess::getDescription)
-                .toList();
+    private static boolean constructs(MethodModel method, ClassDesc record) {
+        return method.code().stream()
+                .flatMap(code -> code.elementStream().flatMap(HiddenFieldsTest::constructedBy))
+                .anyMatch(record::equals);
+    }
+
+    /** The classes whose constructor an instruction calls, or uses as a method reference. */
+    private static Stream<ClassDesc> constructedBy(CodeElement instruction) {
+        return switch (instruction) {
+            case InvokeInstruction call when call.name().equalsString("<init>") -> Stream.of(call.owner().asSymbol());
+            case InvokeDynamicInstruction lambda ->
+                lambda.bootstrapArgs().stream()
+                        .flatMap(argument -> argument instanceof DirectMethodHandleDesc handle
+                                        && handle.kind() == DirectMethodHandleDesc.Kind.CONSTRUCTOR
+                                ? Stream.of(handle.owner())
+                                : Stream.empty());
+            default -> Stream.empty();
+        };
     }
 
     @Test
     void only_allowlisted_classes_call_constructors_of_records_that_use_annotated_list() {
-        assertThat(WEIR.contain(Probe.class)).isTrue();
+        assertThat(WEIR).extracting(CompiledClass::name).contains(Probe.class.getName());
         assertThat(forbiddenConstructions(WEIR)).as("use a with method").isEmpty();
     }
 
@@ -118,7 +110,7 @@ class HiddenFieldsTest {
         Group group = WITH_HIDDEN_FIELDS.proxies().getFirst().defaultGroup();
         assertThat(new LosesFields().byCall(group)).isNotEqualTo(group);
 
-        assertThat(forbiddenConstructions(new ClassFileImporter().importClasses(LosesFields.class)))
+        assertThat(forbiddenConstructions(List.of(CompiledClass.of(LosesFields.class))))
                 .satisfiesExactlyInAnyOrder(
                         found -> assertThat(found).contains("byCall"),
                         found -> assertThat(found).contains("byReference"));
@@ -126,9 +118,10 @@ class HiddenFieldsTest {
 
     @Test
     void only_allowlisted_records_store_fields_in_an_annotated_list() {
-        assertThat(WEIR.get(AnnotatedList.class).getDirectDependenciesToSelf())
-                .extracting(use -> use.getOriginClass())
-                .extracting(JavaClass::getName)
+        String list = AnnotatedList.class.getName();
+        assertThat(WEIR.stream()
+                        .filter(type -> type.uses().contains(list) && !type.name().equals(list))
+                        .map(CompiledClass::name))
                 .isNotEmpty()
                 .isSubsetOf(CREATORS.keySet().stream().map(Class::getName).toList());
     }

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.constantpool.PoolEntry;
+import java.lang.classfile.constantpool.Utf8Entry;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * A class file, for tests of the program's structure. ArchUnit would need twenty times as long to read all classes.
+ *
+ * @param name the binary name, such as {@code io.weir.model.Flow$Peer}
+ * @param uses the binary names of Weir's classes that the file mentions: in code, signatures or annotations
+ */
+public record CompiledClass(String name, Set<String> uses, ClassModel model) {
+
+    private static final Pattern WEIR_CLASS = Pattern.compile("io/weir/([a-z0-9]+/)*[A-Z][\\w$]*");
+
+    /** Reads all classes of the program, without the tests. */
+    public static List<CompiledClass> ofProgram() {
+        try (Stream<Path> files = Files.walk(directoryOf(LoadBalancer.class))) {
+            return files.filter(file -> file.toString().endsWith(".class"))
+                    .map(CompiledClass::read)
+                    .toList();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    public static CompiledClass of(Class<?> type) {
+        return read(directoryOf(type).resolve(type.getName().replace('.', '/') + ".class"));
+    }
+
+    private static Path directoryOf(Class<?> type) {
+        return Path.of(URI.create(type.getProtectionDomain().getCodeSource().getLocation().toString()));
+    }
+
+    private static CompiledClass read(Path file) {
+        try {
+            ClassModel model = ClassFile.of().parse(file);
+            Set<String> uses = new HashSet<>();
+            for (PoolEntry entry : model.constantPool()) {
+                if (entry instanceof Utf8Entry text && text.stringValue().contains("io/weir/")) {
+                    WEIR_CLASS.matcher(text).results().forEach(used -> uses.add(used.group().replace('/', '.')));
+                }
+            }
+            return new CompiledClass(model.thisClass().asInternalName().replace('/', '.'), Set.copyOf(uses), model);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    /** The name without the package. The name of a nested class includes its enclosing classes. */
+    public String shortName() {
+        return name.substring(name.lastIndexOf('.') + 1);
+    }
+}
