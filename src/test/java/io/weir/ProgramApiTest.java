@@ -11,6 +11,8 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,16 +23,19 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class ProgramApiTest {
 
+    private static final Set<String> API = ProgramApi.lines();
+
     @ParameterizedTest
     @ValueSource(strings = {"0.1.0", "dce33878"})
     void the_api_of_each_release_is_unchanged(String release) throws IOException {
-        assertThat(ProgramApi.lines())
-                .containsAll(Files.readAllLines(Path.of("src/test/resources/io/weir/program-api-" + release + ".txt")));
+        List<String> released = Files.readAllLines(Path.of("src/test/resources/io/weir/program-api-" + release + ".txt"));
+
+        assertThat(released.stream().filter(line -> !API.contains(line))).as("missing members").isEmpty();
     }
 
     @Test
     void the_public_api_does_not_expose_internal_packages() {
-        assertThat(ProgramApi.lines())
+        assertThat(API)
                 .isNotEmpty()
                 .noneMatch(line -> line.matches(".*io\\.weir\\.(engine\\.[a-z]+|operations|dataplane|libbpf)\\..*"));
     }

@@ -18,6 +18,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class FlowSpreadTest {
 
     private static final int FLOWS = 100_000;
+    private static final IpAddress VIP = IpAddress.parse("10.1.2.3");
+    private static final IpAddress VIP_V6 = v6(new Random(3));
 
     /** The z-score for a false alarm rate of 0.1 %. Seeds are fixed, so a row that passes once always passes. */
     private static final double SIGNIFICANCE_Z = 3.0902;
@@ -48,12 +50,11 @@ class FlowSpreadTest {
         PERSISTENT_CLIENTS_IN_SEQUENCE;
 
         int hash(int number, Random random) {
-            IpAddress vip = IpAddress.parse("10.1.2.3");
             return switch (this) {
-                case RANDOM_V4 -> FlowHash.of(0, v4(random.nextInt()), port(random), vip, 80, Protocol.TCP);
-                case RANDOM_V6 -> FlowHash.of(0, v6(random), port(random), v6(new Random(3)), 443, Protocol.UDP);
+                case RANDOM_V4 -> FlowHash.of(0, v4(random.nextInt()), port(random), VIP, 80, Protocol.TCP);
+                case RANDOM_V6 -> FlowHash.of(0, v6(random), port(random), VIP_V6, 443, Protocol.UDP);
                 case ONE_CLIENT_PORTS_IN_SEQUENCE ->
-                    FlowHash.of(0, v4(0x0a000001 + number / 60_000), 1024 + number % 60_000, vip, 80, Protocol.TCP);
+                    FlowHash.of(0, v4(0x0a000001 + number / 60_000), 1024 + number % 60_000, VIP, 80, Protocol.TCP);
                 case PERSISTENT_CLIENTS_IN_SEQUENCE -> FlowHash.ofClient(0, v4(0x0a000000 + number));
             };
         }

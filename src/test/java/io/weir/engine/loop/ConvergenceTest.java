@@ -366,9 +366,7 @@ class ConvergenceTest {
 
         private void assertNoWrongTarget() {
             rig.dataplane.services.forEach((key, service) -> {
-                assertThat(allowed.getOrDefault(key, Set.of()))
-                        .as("listener %s", key)
-                        .containsAll(rig.dataplane.reachable(service.group()));
+                assertOnlyAllowedTargets(key, service.group());
                 rig.dataplane.routes.forEach((route, to) -> assertRoute(key, service, route, to));
             });
         }
@@ -380,9 +378,16 @@ class ConvergenceTest {
             };
             ServiceOptions.Flag flag = route instanceof RouteKey ? ServiceOptions.Flag.ROUTES : ServiceOptions.Flag.SNI;
             if (route.proxy() == service.proxy() && service.options().has(flag)) {
-                assertThat(allowed.getOrDefault(List.of(place(key), match), Set.of()))
-                        .as("route %s of listener %s", match, key)
-                        .containsAll(rig.dataplane.reachable(to.group()));
+                assertOnlyAllowedTargets(List.of(place(key), match), to.group());
+            }
+        }
+
+        /** Runs for every listener and route after every write, so it avoids the cost of an AssertJ assertion. */
+        private void assertOnlyAllowedTargets(Object listenerOrRoute, int group) {
+            Set<Endpoint> targets = allowed.getOrDefault(listenerOrRoute, Set.of());
+            Set<Endpoint> reachable = rig.dataplane.reachable(group);
+            if (!targets.containsAll(reachable)) {
+                throw new AssertionError(listenerOrRoute + " leads to " + reachable + ", but may only use " + targets);
             }
         }
 
