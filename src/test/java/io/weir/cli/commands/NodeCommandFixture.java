@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.Rig;
+import io.weir.admin.StoppingRigs;
 import io.weir.cli.CliJson;
 import io.weir.cli.ExitCode;
 import io.weir.cli.FakeCommandServices;
@@ -17,6 +18,7 @@ import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs commands against a real node over a data path in memory. */
@@ -24,6 +26,9 @@ abstract class NodeCommandFixture {
 
     static final String KEY = "not-so-secret";
     static final Endpoint FIRST = Endpoint.parse("10.0.0.1:8080");
+
+    @AutoClose
+    static final StoppingRigs STOPPING = new StoppingRigs();
 
     final Rig rig = new Rig();
     final FakeCommandServices services = new FakeCommandServices();
@@ -35,7 +40,7 @@ abstract class NodeCommandFixture {
 
     @AfterEach
     void stop() {
-        rig.close();
+        STOPPING.add(rig);
     }
 
     /** Runs a CLI command against the test node, or against WEIR_URL if the test has set that variable. */
