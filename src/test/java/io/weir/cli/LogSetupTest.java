@@ -53,6 +53,7 @@ class LogSetupTest {
 
     private List<String> logged(String... options) {
         List<String> words = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
+        words.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")); // for a faster start
         words.addAll(List.of(options));
         words.addAll(List.of("-cp", directory + ":" + System.getProperty("java.class.path"), Events.class.getName()));
         return Run.command(words.toArray(String[]::new)).lines().toList();

@@ -14,26 +14,15 @@ public record Certificates(SSLContext server, SSLContext client) {
 
     private static final char[] PASSWORD = "password".toCharArray();
 
-    /** @param names the subject alternative names in keytool's syntax, such as {@code dns:web.example} */
+    /** @param names the subject alternative names, such as {@code dns:web.example,ip:127.0.0.1} */
     public static Certificates selfSigned(Path directory, String names) throws Exception {
         Path file = directory.resolve("store.p12");
-        Run.command(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
-                "-genkeypair",
-                "-alias",
-                "server",
-                "-keyalg",
-                "EC",
-                "-dname",
-                "CN=test",
-                "-ext",
-                "san=" + names,
-                "-storetype",
-                "PKCS12",
-                "-storepass",
-                new String(PASSWORD),
-                "-keystore",
-                file.toString());
+        // Not keytool, which needs seconds to start and to derive its keys from the password.
+        Run.shell("""
+                openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=test \
+                -addext subjectAltName=%1$s -keyout '%2$s.key' -out '%2$s.crt'
+                openssl pkcs12 -export -name server -iter 1 -passout pass:%3$s -inkey '%2$s.key' -in '%2$s.crt' -out '%2$s'
+                """.formatted(names.replace("dns:", "DNS:").replace("ip:", "IP:"), file, new String(PASSWORD)));
         KeyStore store = KeyStore.getInstance("PKCS12");
         try (InputStream in = Files.newInputStream(file)) {
             store.load(in, PASSWORD);

@@ -42,7 +42,7 @@ final class Contract {
 
     void assertFits(JsonNode schema, JsonNode value, String what) {
         Schema whole = compiled.computeIfAbsent(schema, this::compile);
-        assertThat(whole.validate(value)).as(what + " " + value).isEmpty();
+        assertThat(whole.validate(value)).as(() -> what + " " + value).isEmpty();
     }
 
     private Schema compile(JsonNode schema) {

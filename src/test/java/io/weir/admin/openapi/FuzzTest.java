@@ -127,6 +127,8 @@ class FuzzTest {
         if (response.statusCode() >= 400) {
             assertThat(state(rig)).as(what).isEqualTo(before);
             assertThat(response.body()).as(what).doesNotContain("Exception", "\tat ", "io.weir", "java.");
+        } else if (!state(rig).equals(before)) {
+            assertThat(ConfigCodec.tree(desired(rig.operations.status()))).as(what).isNotNull();
         }
         if (!method.equals("HEAD")) {
             assertFits(contract, route, response, what);
@@ -145,13 +147,16 @@ class FuzzTest {
         }
     }
 
-    private static List<Object> state(Rig rig) {
-        Snapshot snapshot = rig.operations.status();
-        Desired desired = new Desired(
+    private static Desired desired(Snapshot snapshot) {
+        return new Desired(
                 snapshot.proxies().stream().map(ProxyStatus::proxy).toList(),
                 snapshot.settings().orElseThrow());
+    }
+
+    private static List<Object> state(Rig rig) {
+        Snapshot snapshot = rig.operations.status();
         return List.of(
-                ConfigCodec.tree(desired),
+                desired(snapshot),
                 snapshot.hooks(),
                 snapshot.conditions().forced(),
                 snapshot.conditions().drains().keySet(),
