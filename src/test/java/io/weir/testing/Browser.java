@@ -20,7 +20,23 @@ public final class Browser implements AutoCloseable {
     private static final String FILES = "weir-browser";
     private static final String ELEMENT = "element-6066-11e4-a52e-4f735466cecf";
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final long LOOK_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long SHORTEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /** Features that prepare Chromium's own user interface, or that create a process or a frame for each page. */
+    private static final List<String> COSTLY_FEATURES = List.of(
+            "WebUIOmniboxPopup",
+            "WebUIOmniboxAimPopup",
+            "WebUIOmniboxFullPopup",
+            "InitialWebUI",
+            "WebUIReloadButton",
+            "PreloadTopChromeWebUI",
+            "SpareRendererForSitePerProcess",
+            "BackForwardCache",
+            "RenderDocument",
+            "ProactivelySwapBrowsingInstance",
+            "OriginKeyedProcessesByDefault",
+            "PaintHolding");
 
     private final Chromedriver driver;
     private final String session;
@@ -43,6 +59,11 @@ public final class Browser implements AutoCloseable {
                     "--disable-dev-shm-usage",
                     "--disable-background-networking",
                     "--disable-component-update",
+                    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                    "--disable-features=" + String.join(",", COSTLY_FEATURES),
+                    "--disable-site-isolation-trials",
+                    "--renderer-process-limit=1", // all pages reuse one process
+                    "--kiosk", // no tabs or toolbar to draw
                     "--no-first-run",
                     "--force-device-scale-factor=1",
                     "--lang=en",
@@ -112,13 +133,15 @@ public final class Browser implements AutoCloseable {
 
     /** Waits until an expression is true. */
     public void await(String what, String expression, Object... arguments) {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        long began = System.nanoTime();
         while (!run("return Boolean(" + expression + ")", arguments).asBoolean()) {
-            if (System.nanoTime() > deadline) {
+            long waited = System.nanoTime() - began;
+            if (waited > TIMEOUT.toNanos()) {
                 throw new AssertionError("waited in vain, " + TIMEOUT.toSeconds() + " s, until " + what
                         + "; the page says: " + text("body") + " " + complaints());
             }
-            LockSupport.parkNanos(LOOK_EVERY_NANOS);
+            // Each poll passes through three processes, so back off.
+            LockSupport.parkNanos(Math.clamp(waited / 3, SHORTEST_PAUSE_NANOS, LONGEST_PAUSE_NANOS));
         }
     }
 
@@ -174,7 +197,7 @@ public final class Browser implements AutoCloseable {
     public Path keep(String name) {
         JsonNode height = run("return document.documentElement.scrollHeight");
         Map<String, Object> whole = Map.of("x", 0, "y", 0, "width", width, "height", height.asInt(), "scale", 1);
-        JsonNode picture = devTools("Page.captureScreenshot", Map.of("captureBeyondViewport", true, "clip", whole));
+        JsonNode picture = devTools("Page.captureScreenshot", Map.of("captureBeyondViewport", true, "clip", whole, "optimizeForSpeed", true));
         Path file = Path.of("target", "dashboard", name + ".png");
         try {
             Files.createDirectories(file.getParent());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.Rig;
+import io.weir.admin.StoppingRigs;
 import io.weir.api.ClusterNode;
 import io.weir.engine.Notice;
 import io.weir.engine.Snapshot;
@@ -53,6 +54,9 @@ class DashboardTest {
     private static final String TAB = "\uE004";
 
     @AutoClose
+    private static final StoppingRigs STOPPING = new StoppingRigs();
+
+    @AutoClose
     private static Browser browser;
 
     @TempDir
@@ -74,7 +78,7 @@ class DashboardTest {
     void stop() {
         browser.go("about:blank");
         browser.complaints(); // clear the browser errors, so that the next test does not see them
-        rig.close();
+        STOPPING.add(rig);
     }
 
     private void openFirstScreen() {
