@@ -11,7 +11,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the start of a node's metrics server. {@link ScrapeScenarios} tests the metrics themselves. */
+/** Tests the start of a node's metrics server. {@link ScrapeCases} tests the metrics themselves. */
 @LabTest
 class ScrapeTest {
 

@@ -26,7 +26,7 @@ class SharedNodeTest {
 
     @BeforeAll
     static void start() {
-        shared = ControlSite.start(2, CircuitScenarios.breaker(1000), ":recovery-step-sec 0");
+        shared = ControlSite.start(2, CircuitCases.breaker(1000), ":recovery-step-sec 0");
     }
 
     @AfterAll
@@ -54,14 +54,14 @@ class SharedNodeTest {
     }
 
     @Nested
-    class AccessLog extends AccessLogScenarios {
+    class AccessLog extends AccessLogCases {
         AccessLog() {
             super(shared);
         }
     }
 
     @Nested
-    class Circuits extends CircuitScenarios {
+    class Circuits extends CircuitCases {
         Circuits() {
             super(shared);
         }
@@ -69,42 +69,42 @@ class SharedNodeTest {
 
     @Nested
     @BrowserTest
-    class Dashboard extends DashboardScenarios {
+    class Dashboard extends DashboardCases {
         Dashboard() {
             super(shared);
         }
     }
 
     @Nested
-    class Drains extends DrainScenarios {
+    class Drains extends DrainCases {
         Drains() {
             super(shared);
         }
     }
 
     @Nested
-    class Health extends HealthScenarios {
+    class Health extends HealthCases {
         Health() {
             super(shared);
         }
     }
 
     @Nested
-    class RateLimits extends RateLimitScenarios {
+    class RateLimits extends RateLimitCases {
         RateLimits() {
             super(shared);
         }
     }
 
     @Nested
-    class Scrapes extends ScrapeScenarios {
+    class Scrapes extends ScrapeCases {
         Scrapes() {
             super(shared);
         }
     }
 
     @Nested
-    class Top extends TopScenarios {
+    class Top extends TopCases {
         Top() {
             super(shared);
         }
@@ -113,7 +113,7 @@ class SharedNodeTest {
     /** Runs last, because a delayed reload signal could disturb another test. */
     @Nested
     @Order(Integer.MAX_VALUE)
-    class Reloads extends ReloadScenarios {
+    class Reloads extends ReloadCases {
         Reloads() {
             super(shared);
         }

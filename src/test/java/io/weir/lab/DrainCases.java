@@ -10,13 +10,13 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests draining a target while clients are connected. */
-abstract class DrainScenarios {
+abstract class DrainCases {
 
     private static final int MANY = 24;
 
     private final ControlSite shared;
 
-    DrainScenarios(ControlSite shared) {
+    DrainCases(ControlSite shared) {
         this.shared = shared;
     }
 

@@ -7,7 +7,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that the circuit breaker takes a server out of use when connections to it fail, without health checks. */
-abstract class CircuitScenarios {
+abstract class CircuitCases {
 
     /** How a server fails. */
     private enum Failure {
@@ -42,7 +42,7 @@ abstract class CircuitScenarios {
 
     private final ControlSite shared;
 
-    CircuitScenarios(ControlSite shared) {
+    CircuitCases(ControlSite shared) {
         this.shared = shared;
     }
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests rate limits with real connections. */
-abstract class RateLimitScenarios {
+abstract class RateLimitCases {
 
     private static final int BURST = 5;
     private static final int COMING = 40;
@@ -19,7 +19,7 @@ abstract class RateLimitScenarios {
 
     private final ControlSite control;
 
-    RateLimitScenarios(ControlSite shared) {
+    RateLimitCases(ControlSite shared) {
         this.control = shared.withNewService(1, "", "");
     }
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.TestMethodOrder;
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-abstract class ReloadScenarios {
+abstract class ReloadCases {
 
     private static final int FILES_PORT = 81;
     private static final int STORM = 50;
@@ -36,7 +36,7 @@ abstract class ReloadScenarios {
     private final Weir weir;
     private final List<Program> nginxServers = new ArrayList<>();
 
-    ReloadScenarios(ControlSite shared) {
+    ReloadCases(ControlSite shared) {
         this.shared = shared;
         this.site = shared.site();
         this.weir = shared.weir();

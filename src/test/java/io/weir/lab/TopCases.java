@@ -6,11 +6,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code weir top} in a pseudo-terminal that script(1) provides. */
-abstract class TopScenarios {
+abstract class TopCases {
 
     private final ControlSite shared;
 
-    TopScenarios(ControlSite shared) {
+    TopCases(ControlSite shared) {
         this.shared = shared;
     }
 

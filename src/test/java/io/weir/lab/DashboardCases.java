@@ -13,14 +13,14 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
 /** Tests the dashboard of a node under real traffic. The browser runs on the node's host. */
-abstract class DashboardScenarios {
+abstract class DashboardCases {
 
     private static final String HEALTH = ":recovery-step-sec 1 :drain-check-interval-ms 100 :health-check-enabled true"
             + " :health-check-defaults {:interval-ms 1000 :timeout-ms 500 :unhealthy-threshold 1 :healthy-threshold 1}";
 
     private final ControlSite shared;
 
-    DashboardScenarios(ControlSite shared) {
+    DashboardCases(ControlSite shared) {
         this.shared = shared;
     }
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the access log of a running node with curl downloads and UDP datagrams. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-abstract class AccessLogScenarios {
+abstract class AccessLogCases {
 
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int MEGABYTE = 1 << 20;
@@ -40,7 +40,7 @@ abstract class AccessLogScenarios {
     private final Path log;
     private Program nginx;
 
-    AccessLogScenarios(ControlSite shared) {
+    AccessLogCases(ControlSite shared) {
         this.shared = shared;
         this.site = shared.site();
         this.log = site.lab().file("logs").resolve("access.log");
@@ -138,7 +138,7 @@ abstract class AccessLogScenarios {
     private List<JsonNode> lines() {
         try {
             return Files.exists(log)
-                    ? Files.readAllLines(log).stream().map(AccessLogScenarios::parse).toList()
+                    ? Files.readAllLines(log).stream().map(AccessLogCases::parse).toList()
                     : List.of();
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);

@@ -10,7 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests that health checks detect servers that die, hang or send invalid answers. */
-abstract class HealthScenarios {
+abstract class HealthCases {
 
     private static final int INTERVAL_MS = 1000;
     private static final int TIMEOUT_MS = 500;
@@ -18,7 +18,7 @@ abstract class HealthScenarios {
 
     private final ControlSite shared;
 
-    HealthScenarios(ControlSite shared) {
+    HealthCases(ControlSite shared) {
         this.shared = shared;
     }
 

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Tests the Prometheus metrics of a node under traffic. */
-abstract class ScrapeScenarios {
+abstract class ScrapeCases {
 
     private static final int CONNECTIONS = 300;
     private static final int SCRAPES = 3;
@@ -21,7 +21,7 @@ abstract class ScrapeScenarios {
     private final ControlSite shared;
     private final ControlSite control;
 
-    ScrapeScenarios(ControlSite shared) {
+    ScrapeCases(ControlSite shared) {
         this.shared = shared;
         this.control = shared.withNewService(2, "", METRICS);
     }
