@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -165,10 +164,11 @@ public record Route(
     }
 
     boolean matches(String requested) {
-        String regex = Pattern.compile("\\{(\\w+)}")
-                .matcher(path)
-                .replaceAll(name -> name.group(1).equals("source") ? ".+" : "[^/]+");
-        return requested.matches(regex);
+        int parameter = path.indexOf('{');
+        return parameter < 0
+                ? requested.equals(path)
+                : requested.startsWith(path.substring(0, parameter))
+                        && requested.matches(path.replace("{source}", ".+").replaceAll("\\{\\w+}", "[^/]+"));
     }
 
     /**
