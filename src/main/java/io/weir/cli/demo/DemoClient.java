@@ -12,7 +12,6 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +21,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.zip.CRC32C;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -98,7 +98,7 @@ public final class DemoClient {
 
     /** Downloads this many bytes and prints the progress in percent. Fails if the content is wrong. */
     void download(long bytes, long bytesPerSecond) throws IOException {
-        MessageDigest digest = Payload.digest();
+        CRC32C checksum = new CRC32C();
         long received = 0;
         try (Socket socket = connect()) {
             send(socket, "/download/" + bytes + "/" + bytesPerSecond);
@@ -107,7 +107,7 @@ public final class DemoClient {
             byte[] buffer = new byte[Payload.CHUNK_BYTES];
             long percent = 0;
             for (int count = in.read(buffer); count > 0; count = in.read(buffer)) {
-                digest.update(buffer, 0, count);
+                checksum.update(buffer, 0, count);
                 received += count;
                 if (received * 100 / bytes > percent) {
                     percent = received * 100 / bytes;
@@ -115,7 +115,7 @@ public final class DemoClient {
                 }
             }
         }
-        if (received != bytes || !Payload.hex(digest).equals(Payload.checksum(bytes))) {
+        if (received != bytes || checksum.getValue() != Payload.checksum(bytes)) {
             throw new IOException("the download is damaged: " + received + " of " + bytes
                     + " bytes arrived, or the checksum is wrong");
         }
