@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A class file, for tests of the program's structure. ArchUnit would need twenty times as long to read all classes.
+ * A class file, for tests of the program's structure. A library such as ArchUnit takes ten times as long.
  *
  * @param name the binary name, such as {@code io.weir.model.Flow$Peer}
  * @param uses the binary names of Weir's classes that the file mentions: in code, signatures or annotations
@@ -42,7 +42,8 @@ public record CompiledClass(String name, Set<String> uses, ClassModel model) {
     }
 
     private static Path directoryOf(Class<?> type) {
-        return Path.of(URI.create(type.getProtectionDomain().getCodeSource().getLocation().toString()));
+        return Path.of(URI.create(
+                type.getProtectionDomain().getCodeSource().getLocation().toString()));
     }
 
     private static CompiledClass read(Path file) {
@@ -51,13 +52,27 @@ public record CompiledClass(String name, Set<String> uses, ClassModel model) {
             Set<String> uses = new HashSet<>();
             for (PoolEntry entry : model.constantPool()) {
                 if (entry instanceof Utf8Entry text && text.stringValue().contains("io/weir/")) {
-                    WEIR_CLASS.matcher(text).results().forEach(used -> uses.add(used.group().replace('/', '.')));
+                    WEIR_CLASS
+                            .matcher(text)
+                            .results()
+                            .forEach(used -> uses.add(used.group().replace('/', '.')));
                 }
             }
             return new CompiledClass(model.thisClass().asInternalName().replace('/', '.'), Set.copyOf(uses), model);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
+    }
+
+    /** Whether the file mentions a class, which may belong to a library or to the JDK. */
+    public boolean mentions(Class<?> type) {
+        String wanted = type.getName().replace('.', '/');
+        for (PoolEntry entry : model.constantPool()) {
+            if (entry instanceof Utf8Entry text && text.stringValue().contains(wanted)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** The name without the package. The name of a nested class includes its enclosing classes. */

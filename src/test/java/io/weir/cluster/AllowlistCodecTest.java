@@ -1,14 +1,12 @@
 package io.weir.cluster;
 
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import io.scalecube.cluster.Member;
 import io.scalecube.cluster.membership.MemberStatus;
 import io.scalecube.cluster.transport.api.Message;
+import io.weir.CompiledClass;
 import io.weir.cluster.MessageAllowlist.Sighting;
 import io.weir.testing.Seed;
 import java.io.ByteArrayOutputStream;
@@ -147,13 +145,18 @@ class AllowlistCodecTest {
 
     @Test
     void no_class_of_the_cluster_reads_or_writes_serialized_objects() {
-        noClasses()
-                .should()
-                .dependOnClassesThat()
-                .belongToAnyOf(ObjectInputStream.class, ObjectOutputStream.class)
-                .check(new ClassFileImporter()
-                        .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-                        .importPackages("io.weir.cluster"));
+        assertThat(CompiledClass.ofProgram())
+                .filteredOn(compiled -> compiled.name().startsWith("io.weir.cluster."))
+                .isNotEmpty()
+                .filteredOn(AllowlistCodecTest::usesSerialization)
+                .extracting(CompiledClass::name)
+                .isEmpty();
+        assertThat(usesSerialization(CompiledClass.of(AllowlistCodecTest.class)))
+                .isTrue();
+    }
+
+    private static boolean usesSerialization(CompiledClass compiled) {
+        return compiled.mentions(ObjectInputStream.class) || compiled.mentions(ObjectOutputStream.class);
     }
 
     @Test
