@@ -79,7 +79,8 @@ class ArchitectureTest {
     @MethodSource("topLevelPackages")
     void a_top_level_package_uses_only_the_listed_packages(String name) {
         assertUsesOnly(
-                in(name + ".."), used -> topLevel(used).equals(name) || MAY_USE.get(name).contains(topLevel(used)));
+                in(name + ".."),
+                used -> topLevel(used).equals(name) || MAY_USE.get(name).contains(topLevel(used)));
     }
 
     /**
@@ -139,8 +140,9 @@ class ArchitectureTest {
                 WEIR.stream().filter(type -> users.test(type.name())).toList();
         assertThat(checked).isNotEmpty();
         assertThat(checked.stream()
-                        .flatMap(type ->
-                                type.uses().stream().filter(allowed.negate()).map(used -> type.name() + " uses " + used)))
+                        .flatMap(type -> type.uses().stream()
+                                .filter(allowed.negate())
+                                .map(used -> type.name() + " uses " + used)))
                 .isEmpty();
     }
 
@@ -152,12 +154,14 @@ class ArchitectureTest {
                     .addAll(type.uses().stream().map(packageOfClass).toList());
         }
         uses.forEach((name, used) -> used.remove(name));
-        Predicate<String> isOutsideCycles = name ->
-                uses.get(name).isEmpty() || uses.values().stream().noneMatch(used -> used.contains(name));
+        Predicate<String> isOutsideCycles =
+                name -> uses.get(name).isEmpty() || uses.values().stream().noneMatch(used -> used.contains(name));
         while (uses.keySet().removeIf(isOutsideCycles)) {
             uses.values().forEach(used -> used.retainAll(uses.keySet()));
         }
-        assertThat(uses).as("packages in a cycle, with the packages that they use").isEmpty();
+        assertThat(uses)
+                .as("packages in a cycle, with the packages that they use")
+                .isEmpty();
     }
 
     /** Selects the classes of packages below io.weir. A name that ends in two dots includes the subpackages. */

@@ -41,8 +41,7 @@ final class DataPathArchitectureTest {
             List.of("FLOW_NONE", "FLOW_SYN_SENT", "FLOW_PICKED_UP", "FLOW_UDP_NEW", "FLOW_SHADOWED");
 
     private static final Pattern INCLUDE = Pattern.compile("#include \"(.+)\"");
-    private static final Pattern LEADING_INCLUDE =
-            Pattern.compile("\\A\\s*#ifndef \\w+\\n#define \\w+\\s+" + INCLUDE);
+    private static final Pattern LEADING_INCLUDE = Pattern.compile("\\A\\s*#ifndef \\w+\\n#define \\w+\\s+" + INCLUDE);
     private static final Pattern FUNCTION = Pattern.compile("(?m)^(?:static|__noinline) [^(]*\\b(\\w+)\\(");
     private static final Pattern CALL = Pattern.compile("(\\w+)\\(");
     /**

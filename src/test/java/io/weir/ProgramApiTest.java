@@ -28,9 +28,12 @@ class ProgramApiTest {
     @ParameterizedTest
     @ValueSource(strings = {"0.1.0", "dce33878"})
     void the_api_of_each_release_is_unchanged(String release) throws IOException {
-        List<String> released = Files.readAllLines(Path.of("src/test/resources/io/weir/program-api-" + release + ".txt"));
+        List<String> released =
+                Files.readAllLines(Path.of("src/test/resources/io/weir/program-api-" + release + ".txt"));
 
-        assertThat(released.stream().filter(line -> !API.contains(line))).as("missing members").isEmpty();
+        assertThat(released.stream().filter(line -> !API.contains(line)))
+                .as("missing members")
+                .isEmpty();
     }
 
     @Test

@@ -75,8 +75,7 @@ class ProgramLabTest {
 
     @Test
     void sigterm_detaches_the_data_path_if_the_on_stop_setting_is_detach() throws Exception {
-        try (Program program =
-                weir("run", "-c", config(":on-stop :detach")).awaitOutput(" ready: ")) {
+        try (Program program = weir("run", "-c", config(":on-stop :detach")).awaitOutput(" ready: ")) {
             assertThat(PINS).isDirectory();
             program.signal("TERM");
             assertThat(program.exitCode()).as(program.output()).isEqualTo(143);

@@ -277,7 +277,8 @@ class TakeoverTest {
                 conversations.add(lab.new Conversation(server, TrafficLab.VIP));
             }
             Settings less = lab.settings().withMaxConnections(2);
-            assertThatThrownBy(() -> lab.inside("lb", () -> TrafficLab.reopen(less, StubPrograms.files(), Steps.UNWATCHED)))
+            assertThatThrownBy(() ->
+                            lab.inside("lb", () -> TrafficLab.reopen(less, StubPrograms.files(), Steps.UNWATCHED)))
                     .isInstanceOf(DataplaneException.class)
                     .hasMessage("3 flows are established, but :max-connections is 2: set it to 3 or more,"
                             + " or wait until enough have ended");

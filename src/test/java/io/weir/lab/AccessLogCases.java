@@ -138,7 +138,9 @@ abstract class AccessLogCases {
     private List<JsonNode> lines() {
         try {
             return Files.exists(log)
-                    ? Files.readAllLines(log).stream().map(AccessLogCases::parse).toList()
+                    ? Files.readAllLines(log).stream()
+                            .map(AccessLogCases::parse)
+                            .toList()
                     : List.of();
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);

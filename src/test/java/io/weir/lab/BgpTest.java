@@ -42,7 +42,8 @@ class BgpTest {
                             "lb_bgp_session_up{session=\"router1\",neighbor=\"192.0.2.1\"} 1");
 
             cluster.kill(ONE);
-            assertThatThrownBy(() -> cluster.detach(ONE, false)).hasMessageContaining("this host announces VIPs by BGP");
+            assertThatThrownBy(() -> cluster.detach(ONE, false))
+                    .hasMessageContaining("this host announces VIPs by BGP");
             cluster.awaitRoutes(ONE, TWO);
             cluster.edit(ONE, text -> text.replace(":name \"web\"", ":name \"web\" :announce :when-healthy"));
             cluster.start(ONE);

@@ -103,7 +103,8 @@ class DoctorLabTest {
         Desired desired = ConfigFile.parse(configuration, "asked.edn");
         return host.in(() -> {
             PeerChecks checks = new PeerChecks(desired.settings().control().cluster());
-            return Stream.concat(checks.peers().stream(), checks.ownNode().stream()).toList();
+            return Stream.concat(checks.peers().stream(), checks.ownNode().stream())
+                    .toList();
         });
     }
 

@@ -51,7 +51,9 @@ record KernelIds(Set<Integer> maps, Set<Integer> programs, Set<Integer> links) {
     }
 
     private static boolean noneExists(String kind, Set<Integer> ids) {
-        return show(kind).valueStream().noneMatch(each -> ids.contains(each.path("id").asInt()));
+        return show(kind)
+                .valueStream()
+                .noneMatch(each -> ids.contains(each.path("id").asInt()));
     }
 
     private static JsonNode show(String kind) {

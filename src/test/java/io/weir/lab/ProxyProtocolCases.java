@@ -126,8 +126,7 @@ abstract class ProxyProtocolCases {
                                 Office.NEAR,
                                 8080,
                                 keys + ":sni-routes [{:sni-hostname \"a.test\" :target {:ip \"TARGET\" :port 2525}}]"),
-                ":health-check-enabled true :health-check-defaults {:type :none} "
-                        + FullNatCases.API_AND_METRICS));
+                ":health-check-enabled true :health-check-defaults {:type :none} " + FullNatCases.API_AND_METRICS));
     }
 
     @AfterEach

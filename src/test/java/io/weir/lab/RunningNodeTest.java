@@ -72,8 +72,7 @@ class RunningNodeTest {
                 .startsWith("weir: interface front is held by the data path under " + pins + ": ");
         assertThat(other.pins()).doesNotExist();
 
-        BadInputTest.refused(
-                end("run", "-c", file), 1, "another weir runs on " + pins + " (process ", "stop it first");
+        BadInputTest.refused(end("run", "-c", file), 1, "another weir runs on " + pins + " (process ", "stop it first");
 
         assertThat(node.errors()).noneMatch(line -> line.contains("WARN") || line.contains("ERROR"));
         assertThat(Crowd.ask(20, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)))

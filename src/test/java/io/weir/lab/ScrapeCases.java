@@ -31,7 +31,8 @@ abstract class ScrapeCases {
         Exposition all = Exposition.parse(control.site().balancer().run("curl -sSf http://127.0.0.1:9090/metrics"));
         String port = control.target(1).portText();
         List<Exposition.Sample> own = all.samples().stream()
-                .filter(sample -> sample.labels().getOrDefault("target_port", port).equals(port))
+                .filter(sample ->
+                        sample.labels().getOrDefault("target_port", port).equals(port))
                 .toList();
         return new Exposition(own, all.types(), all.helps());
     }
@@ -69,12 +70,15 @@ abstract class ScrapeCases {
 
     private String[] of(String proxy, int server) {
         Endpoint target = control.target(server);
-        return new String[] {"proxy_name", proxy, "target_ip", target.scopedAddress(), "target_port", target.portText()};
+        return new String[] {"proxy_name", proxy, "target_ip", target.scopedAddress(), "target_port", target.portText()
+        };
     }
 
     private String[] directed(int server, String direction) {
         Endpoint target = control.target(server);
-        return new String[] {"target_ip", target.scopedAddress(), "target_port", target.portText(), "direction", direction};
+        return new String[] {
+            "target_ip", target.scopedAddress(), "target_port", target.portText(), "direction", direction
+        };
     }
 
     @Test
@@ -96,7 +100,12 @@ abstract class ScrapeCases {
                     .isGreaterThan(40 * opened(after, server));
             assertThat(after.value("lb_backend_health", of("web", server))).isEqualTo(1);
         }
-        assertThat(after.value("lb_xdp_mode", "interface", "front", "mode", control.weir().attachedAs("front")))
+        assertThat(after.value(
+                        "lb_xdp_mode",
+                        "interface",
+                        "front",
+                        "mode",
+                        control.weir().attachedAs("front")))
                 .isEqualTo(1);
         assertThat(after.value("lb_table_capacity", "table", "flows")).isEqualTo(200_000);
 

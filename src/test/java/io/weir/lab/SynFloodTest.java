@@ -175,9 +175,8 @@ class SynFloodTest {
                     succeeded.get(),
                     tried.get());
             assertThat(tried.get()).as("attempts in %s", mode).isGreaterThan(NEWCOMERS);
-            assertThat(succeeded.get())
-                    .as("new connections in %s", mode)
-                    .isGreaterThanOrEqualTo((long) Math.ceil(0.9 * tried.get()));
+            assertThat(succeeded.get()).as("new connections in %s", mode).isGreaterThanOrEqualTo((long)
+                    Math.ceil(0.9 * tried.get()));
             idle.forEach(Conversation::close);
             busy.forEach(Conversation::close);
         }

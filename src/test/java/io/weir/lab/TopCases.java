@@ -30,21 +30,15 @@ abstract class TopCases {
 
         String page = String.join("\n", shown);
         assertThat(page)
-                .contains(
-                        "\u001b[?1049h",
-                        "by active",
-                        "by active, reversed",
-                        "by target",
-                        "by bytes",
-                        "\u001b[?1049l")
+                .contains("\u001b[?1049h", "by active", "by active, reversed", "by target", "by bytes", "\u001b[?1049l")
                 .contains("0 B/s to targets")
                 .contains("ended with 0");
         assertThat(modes("after", shown)).isEqualTo(modes("before", shown));
         assertThat(page.substring(page.indexOf("\u001b[H"), page.indexOf("\u001b[?1049l"))
                         .split("\n|\u001b\\[H"))
                 .anyMatch(line -> line.contains("web    " + control.target(1)))
-                .allMatch(line ->
-                        line.replaceAll("\u001b\\[[?0-9;]*[a-zA-Z]", "").length() <= 60);
+                .allMatch(
+                        line -> line.replaceAll("\u001b\\[[?0-9;]*[a-zA-Z]", "").length() <= 60);
     }
 
     private static String modes(String when, List<String> shown) {

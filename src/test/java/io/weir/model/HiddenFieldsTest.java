@@ -73,7 +73,8 @@ class HiddenFieldsTest {
     /** The classes whose constructor an instruction calls, or uses as a method reference. */
     private static Stream<ClassDesc> constructedBy(CodeElement instruction) {
         return switch (instruction) {
-            case InvokeInstruction call when call.name().equalsString("<init>") -> Stream.of(call.owner().asSymbol());
+            case InvokeInstruction call
+            when call.name().equalsString("<init>") -> Stream.of(call.owner().asSymbol());
             case InvokeDynamicInstruction lambda ->
                 lambda.bootstrapArgs().stream()
                         .flatMap(argument -> argument instanceof DirectMethodHandleDesc handle
@@ -120,7 +121,8 @@ class HiddenFieldsTest {
     void only_allowlisted_records_store_fields_in_an_annotated_list() {
         String list = AnnotatedList.class.getName();
         assertThat(WEIR.stream()
-                        .filter(type -> type.uses().contains(list) && !type.name().equals(list))
+                        .filter(type ->
+                                type.uses().contains(list) && !type.name().equals(list))
                         .map(CompiledClass::name))
                 .isNotEmpty()
                 .isSubsetOf(CREATORS.keySet().stream().map(Class::getName).toList());

@@ -63,7 +63,8 @@ class ExpiryRaceTest extends SurroundedTest {
     }
 
     private static void assertCounted(DataPath path) {
-        Await.until("expiry has removed the last ended flows", () -> path.tables().flowCount() <= 2);
+        Await.until(
+                "expiry has removed the last ended flows", () -> path.tables().flowCount() <= 2);
         assertThat(path.tables().flowCount()).isEqualTo(2);
         Tables tables = path.tables().read();
         List<Tables.Flow> forward =

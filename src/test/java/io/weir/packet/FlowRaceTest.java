@@ -112,8 +112,7 @@ class FlowRaceTest extends SurroundedTest {
                     Future<?> other = second.submit(() -> sendTogether(path, frames, ready));
                     sendTogether(path, frames, ready);
                     other.get();
-                    assertThat(path.tables().count(Tables.State.ESTABLISHED))
-                            .isEqualTo(frames.size());
+                    assertThat(path.tables().count(Tables.State.ESTABLISHED)).isEqualTo(frames.size());
                     assertThat(path.tables().count(Tables.State.UDP_NEW)).isZero();
                 }
             }

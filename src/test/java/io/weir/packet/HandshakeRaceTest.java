@@ -52,8 +52,7 @@ class HandshakeRaceTest extends SurroundedTest {
                 for (int round = 0; round < ROUNDS; round++) {
                     path.forgetFlowsAlone();
                     race(path, family, random, second);
-                    assertThat(path.tables().count(Tables.State.ESTABLISHED))
-                            .isEqualTo(PORTS);
+                    assertThat(path.tables().count(Tables.State.ESTABLISHED)).isEqualTo(PORTS);
                     assertThat(path.tables().flowCount()).isEqualTo(PORTS);
                 }
                 long all = (long) ROUNDS * PORTS;

@@ -42,8 +42,7 @@ class SourcePortRaceTest extends SurroundedTest {
                             () -> connect(Translated.usual(story).of(client)), Thread.ofPlatform()::start))
                     .toList();
             path.expireDuring(CompletableFuture.allOf(established.toArray(CompletableFuture[]::new)));
-            assertThat(established)
-                    .allSatisfy(count -> assertThat(count.join()).isGreaterThan(ROUNDS / 10));
+            assertThat(established).allSatisfy(count -> assertThat(count.join()).isGreaterThan(ROUNDS / 10));
         });
     }
 

@@ -351,14 +351,17 @@ final class FactNode implements Process {
                 require(
                         isHealthy(target) == (isReported ? health.healthy() : own == HealthTrack.Status.HEALTHY),
                         "a target is as healthy as this node finds it, unless an operator or a new failure says otherwise",
-                        target, fact, own);
+                        target,
+                        fact,
+                        own);
             }
             case SharedFact.Forced forced ->
                 require(
                         Optional.ofNullable(engine.conditions().forced().get(target))
                                 .equals(forced.healthy()),
                         "what is forced is forced",
-                        target, fact);
+                        target,
+                        fact);
             case SharedFact.Circuit circuit -> {
                 require(
                         circuit.open()
@@ -366,24 +369,29 @@ final class FactNode implements Process {
                                 || hasFailed.contains(target)
                                         && !engine.conditions().circuit(target).isHeld(),
                         "a circuit that was closed is closed, unless this node's own checks have opened it",
-                        target, fact, engine.circuit(target));
+                        target,
+                        fact,
+                        engine.circuit(target));
                 require(
                         !circuit.open() || !(engine.circuit(target) instanceof Circuit.Closed),
                         "a circuit that was opened is not closed",
-                        target, fact);
+                        target,
+                        fact);
             }
             case SharedFact.Drain drain -> {
                 require(
                         engine.conditions().isDrained(target) == drain.isDrained(),
                         "what is drained is drained",
-                        target, fact);
+                        target,
+                        fact);
                 Optional.ofNullable(seenDrains.put(target, drain))
                         .flatMap(SharedFact.Drain::undone)
                         .ifPresent(undone -> require(
                                 drain.undone().isPresent()
                                         && drain.undone().get().compareTo(undone) >= 0,
                                 "a drain that was taken back stays so",
-                                target, fact));
+                                target,
+                                fact));
             }
         }
     }

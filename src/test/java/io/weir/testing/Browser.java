@@ -197,7 +197,9 @@ public final class Browser implements AutoCloseable {
     public Path keep(String name) {
         JsonNode height = run("return document.documentElement.scrollHeight");
         Map<String, Object> whole = Map.of("x", 0, "y", 0, "width", width, "height", height.asInt(), "scale", 1);
-        JsonNode picture = devTools("Page.captureScreenshot", Map.of("captureBeyondViewport", true, "clip", whole, "optimizeForSpeed", true));
+        JsonNode picture = devTools(
+                "Page.captureScreenshot",
+                Map.of("captureBeyondViewport", true, "clip", whole, "optimizeForSpeed", true));
         Path file = Path.of("target", "dashboard", name + ".png");
         try {
             Files.createDirectories(file.getParent());

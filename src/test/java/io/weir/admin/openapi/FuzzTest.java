@@ -128,7 +128,9 @@ class FuzzTest {
             assertThat(state(rig)).as(what).isEqualTo(before);
             assertThat(response.body()).as(what).doesNotContain("Exception", "\tat ", "io.weir", "java.");
         } else if (!state(rig).equals(before)) {
-            assertThat(ConfigCodec.tree(desired(rig.operations.status()))).as(what).isNotNull();
+            assertThat(ConfigCodec.tree(desired(rig.operations.status())))
+                    .as(what)
+                    .isNotNull();
         }
         if (!method.equals("HEAD")) {
             assertFits(contract, route, response, what);

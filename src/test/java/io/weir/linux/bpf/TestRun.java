@@ -3,6 +3,7 @@ package io.weir.linux.bpf;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_INT_UNALIGNED;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.weir.linux.NativeFunction;
@@ -146,8 +147,8 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
 
     private static byte[] struct(int bytes, int firstOffset, int first, int secondOffset, int second) {
         MemorySegment struct = MemorySegment.ofArray(new byte[bytes]);
-        struct.set(JAVA_INT.withByteAlignment(1), firstOffset, first);
-        struct.set(JAVA_INT.withByteAlignment(1), secondOffset, second);
+        struct.set(JAVA_INT_UNALIGNED, firstOffset, first);
+        struct.set(JAVA_INT_UNALIGNED, secondOffset, second);
         return struct.toArray(JAVA_BYTE);
     }
 }
