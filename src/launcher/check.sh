@@ -66,6 +66,9 @@ require_tests() {
         if [[ -n $class ]] && ! any_matches "$class" "${known[@]}"; then
             say "test: there is no test class '$name'; near it: $(nearest "$class" "${known[@]}")"
             unknown=1
+        elif [[ $* == *#* && $name != *[#\$!]* ]] && grep -rqs --include="$class.java" '@Nested' "$ROOT/src/test/java"; then
+            say "test: run '$name' by itself, because Maven skips nested test classes if another name selects a method"
+            unknown=1
         fi
     done
     ((unknown == 0)) || exit 2

@@ -38,6 +38,13 @@ class LauncherTest {
                 .hasLineCount(1);
     }
 
+    @Test
+    void a_selection_is_refused_if_maven_would_skip_its_nested_tests() throws Exception {
+        Ended ended = run(List.of("./weir", "test", "SharedNodeTest", "CliTest#any"));
+        assertThat(ended.status()).as(ended.output()).isEqualTo(2);
+        assertThat(ended.output()).startsWith("weir: test: run 'SharedNodeTest' by itself");
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {
