@@ -36,11 +36,11 @@ record Console(Host host) {
     }
 
     /**
-     * Sends a request, which must succeed. Single quotes in the path are ignored. This uses a plain socket, because the
-     * JDK's HTTP clients would reuse a connection to the same address on another host.
+     * Sends a request, which must succeed. This uses a plain socket, because the JDK's HTTP clients would reuse
+     * a connection to the same address on another host.
      */
     private JsonNode call(String method, String path, String body) {
-        String request = method + " /api/v1/" + path.replace("'", "");
+        String request = method + " /api/v1/" + path;
         String headers = "Host: 127.0.0.1:" + PORT + "\r\nContent-Length: " + body.getBytes(UTF_8).length + "\r\n"
                 + (body.isEmpty() ? "" : "Content-Type: application/json\r\n");
         try (Socket socket = host.in(SocketChannel::open).socket()) {

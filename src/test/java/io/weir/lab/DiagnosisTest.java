@@ -300,7 +300,7 @@ class DiagnosisTest extends TraceCases {
         assertThat(explain(Site.CLIENT_V4, "80").path("shares").toString())
                 .isEqualTo(
                         "[{\"target\":\"10.80.1.2:80\",\"percent\":75.0},{\"target\":\"10.80.2.2:80\",\"percent\":25.0}]");
-        assertThat(console.get("'explain?client=%5B2001:db8::10%5D:9&vip=%5B2001:db8::80%5D:80'")
+        assertThat(console.get("explain?client=%5B2001:db8::10%5D:9&vip=%5B2001:db8::80%5D:80")
                         .path("target")
                         .asText())
                 .isEqualTo("[fd80:1::2]:80");
@@ -375,7 +375,7 @@ class DiagnosisTest extends TraceCases {
     }
 
     private static JsonNode explain(String client, String port) {
-        return console.get("'explain?client=" + client + "&vip=192.0.2.80:" + port + "'");
+        return console.get("explain?client=" + client + "&vip=192.0.2.80:" + port);
     }
 
     /** Returns the failure counts, excluding the proxies "flooded" and "unseen", which other tests use. */

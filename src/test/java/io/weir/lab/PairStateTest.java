@@ -221,7 +221,7 @@ class PairStateTest {
         }
 
         int established(Host node) {
-            return count(node, "\\&state=established");
+            return count(node, "&state=established");
         }
 
         int count(Host node, String filter) {
