@@ -8,6 +8,12 @@ import java.util.List;
 /** Runs commands of the operating system and waits for their end. */
 public final class Run {
 
+    /**
+     * The command "ip link" prints this line, but succeeds, while a test in another JVM adds or deletes a namespace. It
+     * opens every file in /run/netns to name the namespace of a veth's peer.
+     */
+    private static final String NAMESPACE_RACE = "Error: Peer netns reference is invalid.\n";
+
     private Run() {}
 
     /** Runs a command that must succeed, and returns its output. */
@@ -16,7 +22,7 @@ public final class Run {
         if (result.status() != 0) {
             throw new IllegalStateException(String.join(" ", words) + " failed: " + result.output());
         }
-        return result.output();
+        return result.output().replace(NAMESPACE_RACE, "");
     }
 
     /** Runs a shell line that must succeed, and returns its output. */
