@@ -21,6 +21,7 @@ import io.weir.config.keys.ClusterKeys;
 import io.weir.config.setup.Network;
 import io.weir.dataplane.TrialLoad;
 import io.weir.engine.RefusedException;
+import io.weir.engine.Scheduler;
 import io.weir.engine.plan.TrialPlan;
 import io.weir.linux.PermissionAdvice;
 import io.weir.model.Cluster;
@@ -31,6 +32,7 @@ import io.weir.node.Daemon;
 import io.weir.node.Node;
 import io.weir.node.RunRequest;
 import io.weir.node.RunningNode;
+import io.weir.node.host.CarrierThreadWatch;
 import io.weir.node.host.Finding;
 import io.weir.node.host.HostObstacles;
 import io.weir.node.host.WarmUp;
@@ -245,6 +247,7 @@ public final class LocalServices implements CommandServices {
             if (desired.settings().control().adminApi().enabled()) {
                 AdminServer.requireFiles(desired.settings().control().adminApi());
             }
+            CarrierThreadWatch.start(new Scheduler()); // never closed, because the shutdown needs virtual threads too
             // Starting the node waits for the kernel to zero the BPF maps. Meanwhile, load the admin server's classes
             // on another CPU.
             CompletableFuture<Void> classes =

@@ -1,0 +1,64 @@
+package io.weir.node.host;
+
+import io.weir.engine.Scheduler;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
+import jdk.management.VirtualThreadSchedulerMXBean;
+
+/**
+ * Breaks deadlocks of virtual threads by adding carrier threads. A virtual thread keeps its carrier while it loads or
+ * initializes a class (JEP 491), even if it waits for a lock. If all carriers wait in this way, and the lock's next
+ * owner is another virtual thread, no virtual thread runs again. With two CPUs, three health checks can cause that.
+ *
+ * <p>This class logs nothing and uses only classes of the JDK, because the deadlock can include the lock of a jar file.
+ */
+public final class CarrierThreadWatch {
+
+    private static final Duration INTERVAL = Duration.ofMillis(500);
+    private static final Duration STALL_TIMEOUT = Duration.ofMillis(250);
+
+    /** Exceeds the number of concurrent health checks, which may all wait for the same class. */
+    private static final int MAX_CARRIERS = 8192;
+
+    private static final int MAX_WAKEUPS = 4096;
+
+    private final VirtualThreadSchedulerMXBean carriers =
+            ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
+    private final int normalParallelism = carriers.getParallelism();
+    private final Runnable emptyTask = () -> {};
+
+    private CarrierThreadWatch() {}
+
+    /** Call this before the first virtual thread starts. */
+    public static void start(Scheduler scheduler) {
+        scheduler.loop("carriers", new CarrierThreadWatch()::check);
+    }
+
+    private void check() throws InterruptedException {
+        Thread canary = Thread.startVirtualThread(emptyTask);
+        if (!canary.join(STALL_TIMEOUT)) {
+            addCarriers();
+            return;
+        }
+        if (carriers.getParallelism() != normalParallelism && carriers.getQueuedVirtualThreadCount() == 0) {
+            carriers.setParallelism(normalParallelism);
+        }
+        Thread.sleep(INTERVAL);
+    }
+
+    private void addCarriers() {
+        int size = carriers.getPoolSize();
+        int busy = carriers.getMountedVirtualThreadCount();
+        // If one of the normal carriers is free, the host is only short of CPU time.
+        if (busy < normalParallelism || busy >= MAX_CARRIERS) {
+            return;
+        }
+        carriers.setParallelism(Math.min(4 * busy, MAX_CARRIERS));
+        // The JDK starts a carrier only when a task enters an empty queue or fills one. The canary is still queued.
+        for (int i = 0;
+                i < MAX_WAKEUPS && carriers.getPoolSize() == size && carriers.getMountedVirtualThreadCount() == busy;
+                i++) {
+            Thread.startVirtualThread(emptyTask);
+        }
+    }
+}
