@@ -138,7 +138,7 @@ __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 	served = entry->flow.target == chosen ||
 		 may_serve(packet, entry->flow.target, is_udp(packet) ? SERVES_DATAGRAMS : SERVES_NEW);
 	taken = movable && assignment_conflicts(scratch, entry->flow.target);
-	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT) && !is_retry_due(&entry->flow, settings))
+	if (served && !taken && !(entry->flow.answered & ANSWERED_DIRECT) && !is_retry_due(scratch, settings))
 		return STEP_TRACK_UNCONFIRMED_REQUEST;
 	scratch->reason = taken ? REASON_REPLY_TAKEN : served || !is_syn(packet) ? REASON_NONE : REASON_NO_TARGET;
 	if (movable)
@@ -285,7 +285,7 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 
 	if (!scratch || !settings)
 		return STEP_DEFER;
-	is_retry = is_retry_due(&scratch->entry.flow, settings);
+	is_retry = is_retry_due(scratch, settings);
 	was_silent = !scratch->entry.flow.answered;
 	retries = retries_after(&scratch->entry.flow);
 	scratch->shadow = scratch->entry;

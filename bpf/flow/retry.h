@@ -13,6 +13,7 @@
 #ifndef WEIR_FLOW_RETRY_H
 #define WEIR_FLOW_RETRY_H
 
+#include "abi/scratch.h"
 #include "flow/failure.h"
 #include "flow/record.h"
 
@@ -47,11 +48,18 @@ static __always_inline bool was_tried(__u32 retries, __u32 target)
 /*
  * Whether a retransmitted SYN must go to another target. This is the case if the target has refused the first SYN, or
  * has not answered for half a second. A SYN that is repeated sooner is treated as a duplicate.
+ *
+ * With session persistence, the first retransmission, after one second, still goes to the same target. Otherwise one
+ * lost packet, as during a failover, would cost the client its session.
  */
-static __always_inline bool is_retry_due(const struct flow *flow, const struct settings *settings)
+static __always_inline bool is_retry_due(const struct scratch *scratch, const struct settings *settings)
 {
-	return retries_of(flow) && (flow->answered & ANSWERED_REFUSED ||
-				    (!flow->answered && elapsed(flow->created, jiffies()) >= settings->hz / 2));
+	const struct flow *flow = &scratch->entry.flow;
+	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
+	__u32 timeout = settings->hz / 2 + (is_persistent ? settings->hz : 0);
+
+	return retries_of(flow) &&
+	       (flow->answered & ANSWERED_REFUSED || (!flow->answered && elapsed(flow->created, jiffies()) >= timeout));
 }
 
 static __always_inline void note_retried_refusal(struct flow_entry *entry)

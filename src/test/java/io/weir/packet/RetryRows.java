@@ -12,6 +12,7 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 
 import io.weir.dataplane.abi.Reason;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Transport.Tcp;
 import java.util.HexFormat;
@@ -69,6 +70,8 @@ final class RetryRows {
                                             .sent(story.forwarded(syn(story), OTHER_TARGET));
                                 })
                         .counting(Reason.RETRIED),
+                keepsTargetAfterOneLostPacket("stored", Pooling.NONE.storing(32, 128)),
+                keepsTargetAfterOneLostPacket("hashed", Pooling.of(Flag.PERSISTENT.bit())),
                 Row.of("a SYN that its target has answered stays there when it is repeated", story -> {
                     begins(story, 1);
                     PoolRows.accepts(story, CLIENT.port(), TARGET);
@@ -100,6 +103,19 @@ final class RetryRows {
                         .counting(Reason.SYN_REFUSED, Reason.RETRIED));
     }
 
+    private static Row keepsTargetAfterOneLostPacket(String kind, Pooling persistence) {
+        return Row.of("with " + kind + " persistence, only the second retransmitted SYN changes the target", story -> {
+                    begins(story, persistence.withRetries(1));
+                    story.later(1);
+                    story.asks(syn(story));
+                    story.later(1);
+                    retried(story, OTHER_TARGET)
+                            .counting(TARGET, Count.HANDSHAKE_TIMEOUTS)
+                            .sent(story.forwarded(syn(story), OTHER_TARGET));
+                })
+                .counting(Reason.RETRIED);
+    }
+
     private static Packet syn(Story story) {
         return story.syn(CLIENT, VIP)
                 .withIdentification(0)
@@ -108,8 +124,12 @@ final class RetryRows {
 
     /** Sends a SYN to TARGET, then adds OTHER_TARGET to the group. */
     private static void begins(Story story, int retries) {
+        begins(story, Pooling.NONE.withRetries(retries));
+    }
+
+    private static void begins(Story story, Pooling options) {
         story.path().forgetSums(true);
-        PoolRows.pool(story, Pooling.NONE.withRetries(retries), TARGET);
+        PoolRows.pool(story, options, TARGET);
         story.client(syn(story)).counting(Count.SYNS).sent(story.forwarded(syn(story)));
         story.node(setup -> Pooling.inTurns(setup, TARGET, OTHER_TARGET));
     }
