@@ -80,6 +80,22 @@ public record FlowRecord(
         return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, source, directReturn, other);
     }
 
+    /** Returns this flow with a longer age and idle time. */
+    FlowRecord olderBy(Duration moreAge, Duration moreIdle) {
+        return new FlowRecord(
+                protocol,
+                client,
+                vip,
+                target,
+                proxy,
+                age.plus(moreAge),
+                idle.plus(moreIdle),
+                splice,
+                source,
+                directReturn,
+                closeFlags);
+    }
+
     FlowKind kind() {
         if (directReturn.isPresent()) {
             return FlowKind.DIRECT;

@@ -1,5 +1,6 @@
 package io.weir.flow;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.BitSet;
 import java.util.Deque;
@@ -136,7 +137,9 @@ final class OutgoingStream {
         if (state == State.HELLO_SENT || state == State.WAITING || !own.shows(flow)) {
             return;
         }
-        if (add(open, flow, now)) {
+        // The event has waited if this process was busy or stopped. The peer can only measure the frame's own delay.
+        Duration waited = Duration.ofNanos(now - at);
+        if (add(open, waited.toMillis() < TransitDelay.NEGLIGIBLE_MILLIS ? flow : flow.olderBy(waited, waited), now)) {
             batchOldest = batchEvents == 0 ? at : Math.min(batchOldest, at);
             batchEvents++;
         }
@@ -155,7 +158,8 @@ final class OutgoingStream {
         if (batch.isEmpty()) {
             batchSince = now;
         }
-        if (batch.add(open, flow)) {
+        // The peer ages all flows of a frame from the time of its first flow, so a much later flow starts a new frame.
+        if (now - batchSince <= WALK_LINGER_NANOS && batch.add(open, flow)) {
             return true;
         }
         flush(now);

@@ -33,9 +33,6 @@ final class ReplicatedFlows {
     /** A node gives up a flow that a peer also forwards if the local copy is idle this much longer than the peer's. */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
-    /** The smallest network delay that is added to a replica's idle time. Idle times are only in whole seconds. */
-    private static final long GRAIN_MILLIS = 500;
-
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
@@ -289,22 +286,11 @@ final class ReplicatedFlows {
     }
 
     private static FlowRecord aged(FlowRecord flow, long late, boolean here) {
-        if (!here && late < GRAIN_MILLIS) {
+        if (!here && late < TransitDelay.NEGLIGIBLE_MILLIS) {
             return flow;
         }
-        Duration idle = flow.idle().plusMillis(late);
-        return new FlowRecord(
-                flow.protocol(),
-                flow.client(),
-                flow.vip(),
-                flow.target(),
-                flow.proxy(),
-                flow.age().plusMillis(late),
-                here ? idle.plus(MARGIN) : idle,
-                flow.splice(),
-                flow.source(),
-                flow.directReturn(),
-                flow.closeFlags());
+        Duration delay = Duration.ofMillis(late);
+        return flow.olderBy(delay, here ? delay.plus(MARGIN) : delay);
     }
 
     private void close(List<FlowRecord> closed) {

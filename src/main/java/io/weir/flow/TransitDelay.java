@@ -7,6 +7,12 @@ package io.weir.flow;
  */
 final class TransitDelay {
 
+    /**
+     * Shorter delays are not added to a flow's age, which saves a copy of each flow. The data path tolerates an error
+     * of 500 ms when it compares ages to identify a connection.
+     */
+    static final long NEGLIGIBLE_MILLIS = 50;
+
     private static final long CREEP = 10_000;
 
     private boolean begun;

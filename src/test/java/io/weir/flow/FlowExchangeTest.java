@@ -2,6 +2,7 @@ package io.weir.flow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
 
 import io.weir.flow.ModelTables.Key;
 import io.weir.flow.ModelTables.Way;
@@ -69,6 +70,24 @@ class FlowExchangeTest {
 
         assertThat(ways(late.tables)).isEqualTo(ownWays(one.tables));
         assertThat(nodes.status(one).peers().get(late.id).restarts()).isZero();
+    }
+
+    @Test
+    void a_replica_has_the_age_of_its_connection_although_the_sender_stalled() {
+        nodes.run(Duration.ofSeconds(1));
+        long began = nodes.now();
+        one.exchange.opened(Flows.numbered(1), began, began);
+        nodes.skip(Duration.ofMillis(400));
+        one.exchange.opened(Flows.numbered(2), began, nodes.now());
+        nodes.run(Duration.ofMillis(10));
+        one.exchange.opened(Flows.numbered(3), began, nodes.now());
+        nodes.run(Duration.ofMillis(10));
+
+        for (int number = 1; number <= 3; number++) {
+            assertThat(two.tables.shadows.get(SideBySide.key(number)).created())
+                    .as("flow %d", number)
+                    .isCloseTo(began - Flows.numbered(number).age().toNanos(), within(10_000_000L));
+        }
     }
 
     @Test
