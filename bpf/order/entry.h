@@ -60,6 +60,15 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 		same_address(addresses_in(bucket, id)->target, entry->addresses.target));
 }
 
+/*
+ * Whether the flow has a random source port or sequence offset. is_same_connection() then tells it apart from other
+ * connections from the same client port.
+ */
+static __always_inline bool has_random_translation(const struct flow *flow)
+{
+	return flow->source_port || flow->scales;
+}
+
 /* How late an overloaded peer's report may arrive. The delay makes a replica appear younger than its connection. */
 #define MAX_REPORT_DELAY_SECONDS 5
 
@@ -68,14 +77,18 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
  * could be about an earlier connection from the same port. It is ignored if the peer's connection is more than half a
  * second older than this node's flow. The half second allows for the report's delay.
  *
- * A DSR flow that was taken over gets a wider margin. Its endpoint probes reach only the client, so they may never
- * detect the close. A wrong match is harmless there, because a closed DSR flow still forwards packets.
+ * Two kinds of flows get a wider margin, because their endpoint probes may never detect the close:
+ * - A DSR flow that was taken over. Its probes reach only the client. A wrong match is harmless, because a closed DSR
+ *   flow still forwards packets.
+ * - A flow with a random translation, for which a wrong match is improbable. In full NAT with BGP, the target answers
+ *   the probes through the peer.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)
 {
 	bool is_inherited_dsr = flow->mode & MODE_DSR && flow->probes & PROBE_INHERITED;
-	__u32 margin = is_inherited_dsr ? MAX_REPORT_DELAY_SECONDS * settings->hz : settings->hz / 2;
+	__u32 margin = is_inherited_dsr || has_random_translation(flow) ? MAX_REPORT_DELAY_SECONDS * settings->hz :
+									  settings->hz / 2;
 
 	return order->age <= elapsed(flow->created, now) + margin;
 }

@@ -22,6 +22,13 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 	flow_change(id, flow_word(&entry->flow), event, entry->flow.flags);
 }
 
+/* Returns false if the peer's connection is so much younger than the local flow that no delay explains it. */
+static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
+					    const struct flow_entry *entry, const struct settings *settings)
+{
+	return elapsed(flow->created, entry->flow.seen) <= order->age + MAX_REPORT_DELAY_SECONDS * settings->hz;
+}
+
 /*
  * Whether a peer reports a DSR connection as open although this node has seen the client close it. This happens if the
  * peer took over the connection before the report of the FIN arrived. The local flow is then the only record of the
@@ -31,7 +38,24 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 					      const struct flow_entry *entry, const struct settings *settings)
 {
 	return flow->mode & MODE_DSR && flow->flags & (FLOW_FIN_CLIENT | FLOW_RESET) && !entry->flow.flags &&
-	       elapsed(flow->created, entry->flow.seen) <= order->age + MAX_REPORT_DELAY_SECONDS * settings->hz;
+	       may_be_same_age(order, flow, entry, settings);
+}
+
+/*
+ * Whether a peer reports a full NAT connection as open although it is closing on this node. The replica must not be
+ * stored: it needs the same source port, so it would evict the local flow before the peer has learned of the close.
+ */
+static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
+					    const struct settings *settings)
+{
+	const struct flow *flow;
+	int id;
+
+	if (!entry->flow.source_port || flags_mean_closing(&entry->flow, entry->flow.flags))
+		return false;
+	id = flow_find(entry, DIRECTION_FORWARD, STATE(FLOW_CLOSING));
+	flow = id < 0 ? NULL : flow_at(id);
+	return flow && is_same_connection(id, entry) && may_be_same_age(order, flow, entry, settings);
 }
 
 /*
@@ -40,7 +64,7 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
  * - If both flows are the same connection, the node that saw the latest packet wins. But the local flow always wins if
  *   it saw a packet in the last two seconds, because flow.seen is too coarse to compare such recent times.
  * - If they are different connections with the same addresses and ports, the newer connection wins.
- * - A local flow that is closing is ignored and left to expire.
+ * - A local flow that is closing is ignored and left to expire, except in full NAT; see is_closing_here().
  *
  * If give_up is set, a local flow that loses is ended. No event is written, because the connection continues on the
  * peer.
@@ -57,7 +81,7 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 	id = flow_find(entry, DIRECTION_FORWARD, CONFIRMED & ~STATE(FLOW_CLOSING));
 	flow = id < 0 ? NULL : flow_at(id);
 	if (!flow)
-		return ORDER_DONE;
+		return is_closing_here(order, entry, settings) ? ORDER_KEPT : ORDER_DONE;
 	idle = elapsed(flow->seen, jiffies());
 	if (!is_same_connection(id, entry)) {
 		if (elapsed(flow->created, entry->flow.seen) < order->age)

@@ -21,6 +21,7 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.maps.SettingsTable;
+import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.flow.CloseFlags;
 import io.weir.flow.FlowRecord;
 import io.weir.lab.Await;
@@ -212,6 +213,41 @@ class ClosedElsewhereTest extends SurroundedTest {
             report(story, dsrFlow(story, PeerFlows.AGE.plusSeconds(3)), CLIENT_FIN | TARGET_FIN);
             assertFlow(story, State.ESTABLISHED, CLIENT_FIN | TARGET_FIN);
         });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void a_full_nat_flow_taken_over_from_a_delayed_replica_accepts_the_peers_report_of_its_close(Family family) {
+        runReplicating(family, story -> {
+            FlowRecord flow = takeOverFullNatFlow(story, CLIENT_FIN);
+
+            report(story, PeerFlows.aged(flow, PeerFlows.AGE.plusSeconds(3)), TARGET_FIN);
+
+            assertFlow(story, State.CLOSING, CLIENT_FIN | TARGET_FIN);
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void a_closing_full_nat_flow_is_not_replaced_by_a_peers_copy_that_missed_the_close(Family family) {
+        runReplicating(family, story -> {
+            FlowRecord flow = takeOverFullNatFlow(story, CLIENT_FIN | TARGET_FIN);
+
+            report(story, flow, CLIENT_FIN);
+            assertFlow(story, State.CLOSING, CLIENT_FIN | TARGET_FIN);
+            assertThat(story.path().shadows().size()).isZero();
+
+            report(story, PeerFlows.aged(flow, Duration.ZERO), 0); // a new connection with the same ports
+            assertThat(story.path().shadows().size()).isEqualTo(1);
+        });
+    }
+
+    private static FlowRecord takeOverFullNatFlow(Story story, int flags) {
+        story.forwardBy(Modes.of(Flag.FULL_NAT));
+        FlowRecord flow = Translated.usual(story).as(VIP, Modes.FIRST_PORT).asPeerHasIt();
+        report(story, flow, flags);
+        assertThat(story.path().shadows().claim(PEER, _ -> true)).isEqualTo(1);
+        return flow;
     }
 
     private static void takeOverDsrFlow(Story story) {

@@ -73,6 +73,9 @@ public final class PeerFlows {
                 flow.proxy(),
                 age,
                 flow.idle(),
-                flow.splice());
+                flow.splice(),
+                flow.source(),
+                flow.directReturn(),
+                flow.closeFlags());
     }
 }
