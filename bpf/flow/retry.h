@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Implements :retries. Weir sends a client's SYN to another target if the first target refuses the connection, or has
- * not answered when the client retransmits the SYN.
+ * not answered when the client retransmits the SYN. With session persistence, a silent target gets more time; see
+ * is_retry_due().
  *
  * In state FLOW_SYN_SENT, flow.retries has three fields. The highest four bits count the retries that are left. Two
  * fields of 14 bits hold the last two targets that were tried.
@@ -49,8 +50,8 @@ static __always_inline bool was_tried(__u32 retries, __u32 target)
  * Whether a retransmitted SYN must go to another target. This is the case if the target has refused the first SYN, or
  * has not answered for half a second. A SYN that is repeated sooner is treated as a duplicate.
  *
- * With session persistence, the first retransmission, after one second, still goes to the same target. Otherwise one
- * lost packet, as during a failover, would cost the client its session.
+ * With session persistence, the timeout is 1.5 seconds, so the first retransmission (after one second) still goes to
+ * the same target. Otherwise one lost packet, for example during a failover, would cost the client its session.
  */
 static __always_inline bool is_retry_due(const struct scratch *scratch, const struct settings *settings)
 {

@@ -61,8 +61,8 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Whether the flow has a random source port or sequence offset. is_same_connection() then tells it apart from other
- * connections from the same client port.
+ * Whether the flow has a random source port or sequence offset. If so, is_same_connection() can distinguish the flow
+ * from other connections that use the same client port.
  */
 static __always_inline bool has_random_translation(const struct flow *flow)
 {
@@ -77,11 +77,11 @@ static __always_inline bool has_random_translation(const struct flow *flow)
  * could be about an earlier connection from the same port. It is ignored if the peer's connection is more than half a
  * second older than this node's flow. The half second allows for the report's delay.
  *
- * Two kinds of flows get a wider margin, because their endpoint probes may never detect the close:
+ * Two kinds of flows get a margin of MAX_REPORT_DELAY_SECONDS, because endpoint probes may never detect their close:
  * - A DSR flow that was taken over. Its probes reach only the client. A wrong match is harmless, because a closed DSR
  *   flow still forwards packets.
- * - A flow with a random translation, for which a wrong match is improbable. In full NAT with BGP, the target answers
- *   the probes through the peer.
+ * - A flow with a random source port or sequence offset. In full NAT with BGP, the target's replies to the probes go
+ *   through the peer. The random value makes a wrong match unlikely.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

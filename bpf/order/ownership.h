@@ -22,7 +22,7 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 	flow_change(id, flow_word(&entry->flow), event, entry->flow.flags);
 }
 
-/* Returns false if the peer's connection is so much younger than the local flow that no delay explains it. */
+/* Whether the local flow is at most MAX_REPORT_DELAY_SECONDS older than the connection that the peer reports. */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)
 {
@@ -32,7 +32,8 @@ static __always_inline bool may_be_same_age(const struct flow_order *order, cons
 /*
  * Whether a peer reports a DSR connection as open although this node has seen the client close it. This happens if the
  * peer took over the connection before the report of the FIN arrived. The local flow is then the only record of the
- * close, so it must stay until the peer has received it. Other modes detect the close by probing the target.
+ * close, so it must stay until the peer has received it. Other modes detect the close by probing the target. In
+ * full NAT the probes can miss the close; see is_peer_current() and is_closing_here().
  */
 static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
 					      const struct flow_entry *entry, const struct settings *settings)
@@ -64,7 +65,8 @@ static __always_inline bool is_closing_here(const struct flow_order *order, stru
  * - If both flows are the same connection, the node that saw the latest packet wins. But the local flow always wins if
  *   it saw a packet in the last two seconds, because flow.seen is too coarse to compare such recent times.
  * - If they are different connections with the same addresses and ports, the newer connection wins.
- * - A local flow that is closing is ignored and left to expire, except in full NAT; see is_closing_here().
+ * - A local flow that is closing is ignored and left to expire. But in full NAT, the closing flow wins if the peer
+ *   reports the same connection as open; see is_closing_here().
  *
  * If give_up is set, a local flow that loses is ended. No event is written, because the connection continues on the
  * peer.

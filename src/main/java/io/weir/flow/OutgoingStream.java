@@ -137,7 +137,8 @@ final class OutgoingStream {
         if (state == State.HELLO_SENT || state == State.WAITING || !own.shows(flow)) {
             return;
         }
-        // The event has waited if this process was busy or stopped. The peer can only measure the frame's own delay.
+        // Events queue up while this process is busy or paused. Add that wait to the flow's age and idle time,
+        // because the peer can only measure the delay of the frame.
         Duration waited = Duration.ofNanos(now - at);
         if (add(open, waited.toMillis() < TransitDelay.NEGLIGIBLE_MILLIS ? flow : flow.olderBy(waited, waited), now)) {
             batchOldest = batchEvents == 0 ? at : Math.min(batchOldest, at);
@@ -158,7 +159,8 @@ final class OutgoingStream {
         if (batch.isEmpty()) {
             batchSince = now;
         }
-        // The peer ages all flows of a frame from the time of its first flow, so a much later flow starts a new frame.
+        // The peer adds the same delay to every flow in a frame, measured from when the first flow was added.
+        // A flow added much later would appear too old, so it starts a new frame.
         if (now - batchSince <= WALK_LINGER_NANOS && batch.add(open, flow)) {
             return true;
         }

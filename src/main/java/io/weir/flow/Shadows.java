@@ -20,6 +20,9 @@ public interface Shadows {
      * <p>Otherwise they are the same connection. A stored replica is then replaced, even if it came from another peer.
      * A flow that this node forwards itself is kept if it had a packet in the last two seconds, or more recently than
      * the peer's flow. If not, it becomes a replica of the peer's flow.
+     *
+     * <p>This node also keeps its flow if the peer has missed the close and still reports the connection as open. This
+     * applies to a closing full NAT flow, and to a DSR flow that the client has closed.
      */
     Result put(NodeId owner, List<FlowRecord> flows);
 

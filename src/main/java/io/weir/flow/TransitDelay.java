@@ -8,8 +8,8 @@ package io.weir.flow;
 final class TransitDelay {
 
     /**
-     * Shorter delays are not added to a flow's age, which saves a copy of each flow. The data path tolerates an error
-     * of 500 ms when it compares ages to identify a connection.
+     * Delays below this threshold are not added to a flow's age, to avoid copying every flow record. The data path
+     * tolerates an error of 500 ms when it compares ages to identify a connection.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

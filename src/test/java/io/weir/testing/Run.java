@@ -9,8 +9,8 @@ import java.util.List;
 public final class Run {
 
     /**
-     * The command "ip link" prints this line, but succeeds, while a test in another JVM adds or deletes a namespace. It
-     * opens every file in /run/netns to name the namespace of a veth's peer.
+     * "ip link" prints this line, but still succeeds, while a test in another JVM adds or deletes a namespace. The
+     * cause is that ip opens every file in /run/netns to find the name of a veth peer's namespace.
      */
     private static final String NAMESPACE_RACE = "Error: Peer netns reference is invalid.\n";
 

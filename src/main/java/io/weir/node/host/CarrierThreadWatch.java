@@ -8,16 +8,17 @@ import jdk.management.VirtualThreadSchedulerMXBean;
 /**
  * Breaks deadlocks of virtual threads by adding carrier threads. A virtual thread keeps its carrier while it loads or
  * initializes a class (JEP 491), even if it waits for a lock. If all carriers wait in this way, and the lock's next
- * owner is another virtual thread, no virtual thread runs again. With two CPUs, three health checks can cause that.
+ * owner is a virtual thread without a carrier, no virtual thread runs again. With two CPUs, three health checks can
+ * cause this deadlock.
  *
- * <p>This class logs nothing and uses only classes of the JDK, because the deadlock can include the lock of a jar file.
+ * <p>This class logs nothing and uses only JDK classes, because the deadlock can involve the lock of a jar file.
  */
 public final class CarrierThreadWatch {
 
     private static final Duration INTERVAL = Duration.ofMillis(500);
     private static final Duration STALL_TIMEOUT = Duration.ofMillis(250);
 
-    /** Exceeds the number of concurrent health checks, which may all wait for the same class. */
+    /** This limit exceeds the number of concurrent health checks, which may all wait for the same class. */
     private static final int MAX_CARRIERS = 8192;
 
     private static final int MAX_WAKEUPS = 4096;
@@ -49,12 +50,13 @@ public final class CarrierThreadWatch {
     private void addCarriers() {
         int size = carriers.getPoolSize();
         int busy = carriers.getMountedVirtualThreadCount();
-        // If one of the normal carriers is free, the host is only short of CPU time.
+        // If fewer carriers are busy than the normal parallelism, the cause is a lack of CPU time, not a deadlock.
         if (busy < normalParallelism || busy >= MAX_CARRIERS) {
             return;
         }
         carriers.setParallelism(Math.min(4 * busy, MAX_CARRIERS));
-        // The JDK starts a carrier only when a task enters an empty queue or fills one. The canary is still queued.
+        // The JDK starts a carrier only when a task enters an empty queue or fills one. The canary thread is still
+        // queued, so submit empty tasks to fill the queue until another carrier runs.
         for (int i = 0;
                 i < MAX_WAKEUPS && carriers.getPoolSize() == size && carriers.getMountedVirtualThreadCount() == busy;
                 i++) {
