@@ -238,6 +238,14 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 
 	present = previous = scratch->entry.flow.target;
 	retries = retries_of(&scratch->entry.flow);
+	if (retries && scratch->service.flags & SERVICE_STORED) {
+		/* Another connection may have moved the client since this flow's first SYN. */
+		int stored = persistent_target(&scratch->packet, &scratch->service, &scratch->choice);
+
+		if (stored >= 0 && try_other_target(scratch, stored, present << 16 | present, retries))
+			return true;
+		search_by_client(&scratch->packet, &scratch->service, &scratch->choice);
+	}
 #pragma clang loop unroll(disable)
 	for (int i = 0; i < OTHER_SLOTS + (retries ? OTHER_MEMBERS : 0); i++) {
 		int target = nth_other_target(&scratch->choice, i);

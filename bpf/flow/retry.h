@@ -50,14 +50,16 @@ static __always_inline bool was_tried(__u32 retries, __u32 target)
  * Whether a retransmitted SYN must go to another target. This is the case if the target has refused the first SYN, or
  * has not answered for half a second. A SYN that is repeated sooner is treated as a duplicate.
  *
- * With session persistence, the timeout is 1.5 seconds, so the first retransmission (after one second) still goes to
- * the same target. Otherwise one lost packet, for example during a failover, would cost the client its session.
+ * With session persistence, the first target has 1.5 seconds, so it also gets the first retransmission. Otherwise one
+ * lost packet, as during a failover, would cost the client its session.
  */
 static __always_inline bool is_retry_due(const struct scratch *scratch, const struct settings *settings)
 {
 	const struct flow *flow = &scratch->entry.flow;
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
-	__u32 timeout = settings->hz / 2 + (is_persistent ? settings->hz : 0);
+	bool is_first_target = !(flow->retries & TARGET_MASK);
+	bool has_time = settings->syn_timeout > 3 * settings->hz; /* the second retransmission can take 3 s */
+	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
 
 	return retries_of(flow) &&
 	       (flow->answered & ANSWERED_REFUSED || (!flow->answered && elapsed(flow->created, jiffies()) >= timeout));

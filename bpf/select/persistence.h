@@ -108,4 +108,20 @@ __noinline int persistent_target(struct packet *packet, struct service *service,
 	return is_in_list(choice, index, false) ? index : -1;
 }
 
+/*
+ * Makes the search for another target start at a slot that depends only on the client. Parallel connections that are
+ * retried then reach the same target, even before the first of them has updated the persistence entry.
+ */
+__noinline int search_by_client(struct packet *packet, struct service *service, struct choice *choice)
+{
+	const struct settings *settings = settings_find();
+	struct persistence_key key;
+
+	if (!packet || !service || !choice || !settings)
+		return 0;
+	persistence_key_set(&key, &service->options, packet->family, packet->key.source);
+	choice->slot = prefix_slot(packet, key.client, choice->slice.size, settings);
+	return 0;
+}
+
 #endif

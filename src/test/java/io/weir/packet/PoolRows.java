@@ -256,7 +256,7 @@ final class PoolRows {
         return reply.toward(CLIENT.address(story.family()), port);
     }
 
-    private static void opens(Story story, int port, Role target) {
+    static void opens(Story story, int port, Role target) {
         Packet syn = from(story, port, story.syn(CLIENT, VIP));
         story.client(syn).counting(target, Count.SYNS).sent(story.forwarded(syn, target));
     }
@@ -270,7 +270,7 @@ final class PoolRows {
         story.client(ack).counting(target, Count.HANDSHAKES).confirming(target).sent(story.forwarded(ack, target));
     }
 
-    private static void connects(Story story, int port, Role target) {
+    static void connects(Story story, int port, Role target) {
         opens(story, port, target);
         accepts(story, port, target);
         completes(story, port, target);

@@ -1,0 +1,71 @@
+package io.weir.packet;
+
+import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.OTHER_TARGET;
+import static io.weir.packet.Role.TARGET;
+import static io.weir.packet.Role.THIRD_TARGET;
+import static io.weir.packet.Role.VIP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.IpAddress.Family;
+import io.weir.testing.KernelTest;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests the retries of parallel connections from a client with stored session persistence. */
+@KernelTest
+class PersistentRetryTest extends SurroundedTest {
+
+    private static final int CONNECTIONS = 12;
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void parallel_connections_are_retried_at_the_same_target(Family family) {
+        run(family, story -> {
+            openToSilentTarget(story);
+
+            assertThat(targetsAfterRetry(story)).hasSize(1).doesNotContain(Setup.index(TARGET, family));
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"OTHER_TARGET", "THIRD_TARGET"})
+    void a_retry_goes_to_the_target_that_the_client_has_moved_to(Role moved) {
+        run(Family.V4, story -> {
+            openToSilentTarget(story);
+            PoolRows.pool(story, options(), moved);
+            PoolRows.connects(story, CONNECTIONS + 1, moved);
+
+            assertThat(targetsAfterRetry(story)).containsExactly(Setup.index(moved, Family.V4));
+        });
+    }
+
+    private static Pooling options() {
+        return Pooling.NONE.storing(32, 128).withRetries(1);
+    }
+
+    private static void openToSilentTarget(Story story) {
+        PoolRows.pool(story, options(), TARGET);
+        IntStream.rangeClosed(1, CONNECTIONS).forEach(port -> PoolRows.opens(story, port, TARGET));
+    }
+
+    /** Retransmits all SYNs to a pool of three targets, and returns the distinct targets of their flows. */
+    private static List<Integer> targetsAfterRetry(Story story) {
+        story.node(setup -> Pooling.inTurns(setup, TARGET, OTHER_TARGET, THIRD_TARGET));
+        story.later(2);
+        for (int port = 1; port <= CONNECTIONS; port++) {
+            story.path()
+                    .pass(
+                            Hook.XDP,
+                            Side.CLIENTS,
+                            PoolRows.from(story, port, story.syn(CLIENT, VIP)).frame(),
+                            0);
+        }
+        return story.path().tables().read().halfOpen().values().stream()
+                .map(Tables.HalfOpen::target)
+                .distinct()
+                .toList();
+    }
+}
