@@ -253,6 +253,9 @@ final class ReplicatedFlows {
         for (int i : FlowFingerprint.lastOfEach(fingerprints)) { // skip all but each flow's last change
             Change change = changes.get(i);
             if (!change.open()) {
+                if (owners.isOwn(change.flow())) {
+                    applySkippedCloseFlags(changes, fingerprints, i, late, now);
+                }
                 closed.add(change.flow());
                 continue;
             }
@@ -272,6 +275,22 @@ final class ReplicatedFlows {
         }
         if (!open.isEmpty()) {
             put(open, both, now);
+        }
+    }
+
+    /**
+     * Applies the change that precedes the close event at {@code index}, if that change has FIN or RST flags. The close
+     * event itself has no flags, so this node's own copy of the flow would stay open.
+     */
+    private void applySkippedCloseFlags(List<Change> changes, long[] fingerprints, int index, long late, long now) {
+        for (int i = index - 1; i >= 0; i--) {
+            if (fingerprints[i] == fingerprints[index]) {
+                Change previous = changes.get(i);
+                if (previous.open() && !previous.flow().closeFlags().isEmpty()) {
+                    apply(List.of(previous), late, now);
+                }
+                return;
+            }
         }
     }
 

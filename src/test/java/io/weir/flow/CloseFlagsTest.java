@@ -58,6 +58,21 @@ class CloseFlagsTest {
     }
 
     @Test
+    void a_node_that_also_forwards_a_flow_gets_close_flags_that_share_a_frame_with_the_close_event() {
+        nodes.carry(owner, 1);
+        owner.packet(0);
+        peer.packet(0);
+        nodes.run(MOMENT);
+
+        owner.setCloseFlags(0, BOTH_FINS);
+        owner.close(0);
+        nodes.run(MOMENT);
+
+        assertThat(peer.tables.find(Flows.numbered(0)).orElseThrow().closeFlags())
+                .isEqualTo(BOTH_FINS);
+    }
+
+    @Test
     void a_late_close_flag_update_does_not_recreate_a_closed_flow() {
         nodes.carry(owner, 1);
         FlowRecord late = owner.tables.find(Flows.numbered(0)).orElseThrow().withCloseFlags(BOTH_FINS);

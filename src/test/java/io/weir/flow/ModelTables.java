@@ -244,6 +244,9 @@ final class ModelTables implements OwnFlows, Shadows {
             trace.accept(() -> line(key, "put for " + owner + " as " + flow.target() + ", idle " + flow.idle()));
             if (carried != null && staysHere(carried, flow)) {
                 kept.add(flow);
+                if (carried.way().isOf(flow) && !flow.closeFlags().isEmpty()) {
+                    closeFlags.merge(key, flow.closeFlags(), (own, peers) -> new CloseFlags(own.bits() | peers.bits()));
+                }
             } else if (isOutdated(owner, flow)) {
                 continue;
             } else if (unwanted.equals(Optional.of(key)) || shadows.size() >= capacity && !shadows.containsKey(key)) {
