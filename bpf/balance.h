@@ -88,6 +88,8 @@ static __always_inline int balance(hook_context *context, struct scratch *scratc
 		step = hook_guard_probe(context, scratch);
 	if (step == STEP_CONFIRM)
 		step = confirm_flow(context, scratch);
+	if (step == STEP_TRANSLATE && scratch->packet.tcp_flags & (TCP_FIN | TCP_RST) && scratch->id == NO_FLOW)
+		step = track_close_after_race(context, scratch);
 
 	if (step == STEP_TRANSLATE)
 		step = hook_translate(context, scratch);

@@ -69,6 +69,31 @@ static __always_inline void track_close(hook_context *context, const struct scra
 }
 
 /*
+ * Applies a FIN or an RST to a flow that another CPU confirmed while this CPU still worked on its unconfirmed copy. The
+ * connection would otherwise count as open until its idle timeout.
+ */
+__noinline enum step track_close_after_race(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	const int id = scratch ? scratch->entry.id : NO_FLOW;
+	struct flow_bucket *bucket = id < 0 ? NULL : bucket_of(id);
+	enum direction direction;
+	struct flow *flow;
+
+	if (!scratch || !settings || !bucket ||
+	    !has_key(bucket, way_of(id), &scratch->entry, DIRECTION_FORWARD, CONFIRMED))
+		return STEP_TRANSLATE;
+	flow = &bucket->flows[way_of(id)];
+	direction = scratch->rewrite.direction;
+	if (direction == DIRECTION_REPLY && !is_from_target(context, &scratch->packet, flow->target))
+		return STEP_TRANSLATE;
+	scratch->id = id;
+	scratch->word = flow_word(&scratch->entry.flow);
+	track_close(context, scratch, flow, direction, settings);
+	return STEP_TRANSLATE;
+}
+
+/*
  * Whether a new connection from the same client port must select its own target instead of reusing this flow, which was
  * reset. Round robin, connection limits and retries apply only to a connection that selects a target.
  */

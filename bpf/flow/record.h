@@ -130,9 +130,14 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
  */
 static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 {
+	int id;
+
 	if (record_store(entry, states))
 		return true;
-	entry->id = flow_search(entry, DIRECTION_FORWARD, states);
+	id = flow_search(entry, DIRECTION_FORWARD, states);
+	if (id < 0)
+		return false; /* keep entry->id for track_close_after_race() */
+	entry->id = id;
 	return record_store(entry, states);
 }
 

@@ -1,11 +1,13 @@
 package io.weir.packet;
 
 import static io.weir.packet.Transport.ACK;
+import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.Reason;
+import io.weir.flow.CloseFlags;
 import io.weir.model.IpAddress.Family;
 import io.weir.testing.KernelTest;
 import io.weir.testing.Seed;
@@ -25,6 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests two CPUs that handle packets of the same connections in a flow table with sixteen buckets. Connections start
@@ -117,6 +120,48 @@ class FlowRaceTest extends SurroundedTest {
                 }
             }
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {FIN | ACK, RST})
+    void a_fin_or_rst_is_recorded_although_another_cpu_completes_the_handshake(int close) {
+        List<byte[]> syns = requests(SYN);
+        List<byte[]> acks = requests(ACK);
+        List<byte[]> closes = requests(close);
+        withDataPath(Row.ROOMY, path -> {
+            try (ExecutorService second = Executors.newSingleThreadExecutor()) {
+                path.install(Setup.usual().withBuckets(1));
+                long confirmed = 0;
+                for (int round = 0; round < ROUNDS; round++) {
+                    path.forgetFlowsAlone();
+                    for (int port = 1; port <= syns.size(); port++) {
+                        Packet synAck =
+                                packet(Family.V4, Role.TARGET, Role.TARGET.port(), Role.CLIENT, port, SYN | ACK);
+                        path.hand(Hook.XDP, Side.CLIENTS, syns.get(port - 1), 0);
+                        path.hand(Hook.XDP, Side.SERVERS, synAck.frame(), 0);
+                    }
+                    AtomicInteger ready = new AtomicInteger();
+                    Future<?> other = second.submit(() -> sendTogether(path, closes, ready));
+                    sendTogether(path, acks, ready);
+                    other.get();
+
+                    confirmed += path.tables().count(Tables.State.ESTABLISHED);
+                    assertThat(path.tables().read().flows().values())
+                            .filteredOn(flow -> !flow.reply())
+                            .allMatch(
+                                    flow -> flow.flags() == (close == RST ? CloseFlags.RESET : CloseFlags.CLIENT_FIN));
+                }
+                assertThat(confirmed).isPositive();
+            }
+        });
+    }
+
+    /** Returns one segment from each of the client's first 14 ports. */
+    private static List<byte[]> requests(int flags) {
+        return IntStream.rangeClosed(1, 14)
+                .mapToObj(port -> packet(Family.V4, Role.CLIENT, port, Role.VIP, Role.VIP.port(), flags)
+                        .frame())
+                .toList();
     }
 
     /**
