@@ -15,6 +15,7 @@
 #define WEIR_BALANCE_H
 
 #include "confirmed.h"
+#include "open_datagram.h"
 #include "open_flow.h"
 #include "unconfirmed.h"
 
@@ -45,6 +46,8 @@ static __always_inline enum step begin_flow(hook_context *context, struct scratc
 {
 	if (step == STEP_OPEN_FLOW)
 		step = open_flow(context, scratch);
+	if (step == STEP_OPEN_DATAGRAM && !hook_proxies_handshakes())
+		step = open_datagram(context, scratch);
 	if (step == STEP_RESELECT)
 		step = reselect_target(context, scratch);
 	if (step == STEP_TAKE_PORT)
@@ -69,7 +72,7 @@ static __always_inline int balance(hook_context *context, struct scratch *scratc
 	if (step == STEP_FIND_CONFIRMED)
 		step = refuse(scratch, REASON_FLOW_PENDING);
 
-	if ((step == STEP_OPEN_FLOW || step == STEP_RESELECT) && !egress)
+	if ((step == STEP_OPEN_FLOW || step == STEP_OPEN_DATAGRAM || step == STEP_RESELECT) && !egress)
 		step = begin_flow(context, scratch, step);
 
 	/*

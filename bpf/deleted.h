@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of balance() for deleted flows. A flow is deleted when an operator or :on-unhealthy :reset ends its TCP
- * connection.
+ * The steps of balance() for deleted flows. A flow is deleted when an operator, :on-unhealthy :reset or :on-idle :reset
+ * ends its TCP connection.
  *
  * Both endpoints must be sent an RST. An RST needs exact sequence numbers, which the flow record does not store. But
  * any segment of the connection contains the sequence numbers of both directions. To make the endpoints send a segment,
@@ -97,7 +97,7 @@ __noinline enum step track_deleted(hook_context *context, struct scratch *scratc
 	 * to another target.
 	 */
 	hop_lookup(context, scratch);
-	hop_leave_room(&scratch->rewrite);
+	hop_leave_room(context, scratch);
 	return must_defer_to_tc(&scratch->packet, &scratch->rewrite.hop) ? STEP_DEFER : STEP_TRANSLATE;
 }
 

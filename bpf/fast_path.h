@@ -162,11 +162,16 @@ static __always_inline int forward_found(hook_context *context, const struct pac
 {
 	struct target_counters *counters = counters_of(found->flow->target);
 	__u32 mode_delta = 0, now = jiffies();
-	union hop_words to_client;
+	union hop_words copy;
 	struct rewrite rewrite;
 	const struct hop *hop;
 
-	hop = counters ? cached_hop(&to_client, found, counters, direction, settings, now) : NULL;
+	hop = counters ? cached_hop(&copy, found, counters, direction, settings, now) : NULL;
+	if (hop && mode & MODE_CROSS_FAMILY) {
+		copy.hop = *hop;
+		hop_cross_family(context, packet, &copy.hop);
+		hop = &copy.hop;
+	}
 	if (!hop || must_defer_to_tc(packet, hop))
 		return SLOW_PATH;
 
@@ -184,7 +189,19 @@ static __always_inline int forward_found(hook_context *context, const struct pac
 	if (mode_keeps_addresses(mode))
 		return count_and_send(mode_forward_fast(context, packet, &rewrite, hop), packet, found->flow, direction,
 				      hop, counters);
+	if (mode & MODE_CROSS_FAMILY)
+		return count_and_send(rewrite_to_other_family(context, packet, &rewrite, hop, mode_delta), packet,
+				      found->flow, direction, hop, counters);
 	return translate_and_send(context, packet, found->flow, &rewrite, hop, mode_delta, counters);
+}
+
+static __always_inline int forward_full_nat(hook_context *context, const struct packet *packet,
+					    const struct established *found, enum direction direction,
+					    const struct settings *settings)
+{
+	if (found->flow->mode & MODE_CROSS_FAMILY)
+		return forward_found(context, packet, found, direction, MODE_FULL_NAT | MODE_CROSS_FAMILY, settings);
+	return forward_found(context, packet, found, direction, MODE_FULL_NAT, settings);
 }
 
 static __always_inline int forward_established(hook_context *context, const struct packet *packet,
@@ -199,11 +216,11 @@ static __always_inline int forward_established(hook_context *context, const stru
 		return classify_handshake(packet, direction);
 	if (direction == DIRECTION_REPLY && may_be_for_source(settings, &packet->key) &&
 	    find_established_by_port(&found, packet, settings))
-		return forward_found(context, packet, &found, direction, MODE_FULL_NAT, settings);
+		return forward_full_nat(context, packet, &found, direction, settings);
 	if (!find_established(&found, packet, direction, settings))
 		return classify_handshake(packet, direction);
 	if (direction == DIRECTION_FORWARD && mode_translates_source(found.flow))
-		return forward_found(context, packet, &found, direction, MODE_FULL_NAT, settings);
+		return forward_full_nat(context, packet, &found, direction, settings);
 	if (direction == DIRECTION_FORWARD && mode_keeps_addresses(found.flow->mode))
 		return forward_found(context, packet, &found, direction, MODE_DSR, settings);
 	return forward_found(context, packet, &found, direction, MODE_NAT, settings);

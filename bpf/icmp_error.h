@@ -13,6 +13,7 @@
 
 #include "confirmed.h"
 #include "open_flow.h"
+#include "output/cross_family_icmp.h"
 #include "output/reject.h"
 #include "packet/icmp.h"
 
@@ -29,7 +30,8 @@ static __always_inline bool quote_find_flow(struct scratch *scratch, enum direct
 	id = flow_find(entry, direction, CONFIRMED);
 	if (id >= 0)
 		return confirmed_read(scratch, id, direction);
-	if (!record_peek(entry, direction, HALF_OPEN) && !shadow_read(entry, direction))
+	if (!record_peek(entry, direction, HALF_OPEN) && !shadow_read(entry, direction) &&
+	    !(direction == DIRECTION_REPLY && record_read_per_datagram(entry, direction)))
 		return false;
 	mode_rewrite_quoted(scratch, direction);
 	return true;
@@ -87,6 +89,9 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
 /*
  * Fills scratch->rewrite for an ICMP error if this node has no record of the connection, for example because another
  * node forwards it. All nodes use the same hash, so hashing the quoted packet finds the connection's target.
+ *
+ * With :per-datagram, any target may have sent the quoted answer. The error then selects a target as a datagram does,
+ * so that repeated errors reach all targets.
  */
 __noinline bool quote_select_target(hook_context *context, struct scratch *scratch)
 {
@@ -100,9 +105,11 @@ __noinline bool quote_select_target(hook_context *context, struct scratch *scrat
 	error = scratch->packet.key;
 	scratch->packet.key = scratch->quote.key;
 	service = listener_find(&scratch->packet);
-	if (mode_needs_no_record(service)) {
+	if (service && (mode_needs_no_record(service) || service->flags & SERVICE_PER_DATAGRAM)) {
 		scratch->service = *service;
-		is_found = !assign_target(scratch, settings) && !mode_choose(context, scratch);
+		is_found = !assign_target(scratch, settings) &&
+			   (mode_needs_no_record(service) ? !mode_choose(context, scratch) :
+							    record_read_per_datagram(&scratch->entry, DIRECTION_FORWARD));
 		mode_rewrite_entry(scratch, DIRECTION_FORWARD);
 	}
 	scratch->packet.key = error;
@@ -115,7 +122,7 @@ static __always_inline bool refuses_opening(hook_context *context, const struct 
 	const struct icmp_header *icmp = packet_at(context, scratch->packet.transport, sizeof(*icmp));
 
 	if (!icmp || scratch->rewrite.direction != DIRECTION_REPLY ||
-	    !is_in(STATE(FLOW_SYN_SENT) | STATE(FLOW_UDP_NEW), scratch->entry.flow.state))
+	    !is_in(STATE(FLOW_SYN_SENT) | STATE(FLOW_UDP_NEW) | PER_DATAGRAM, scratch->entry.flow.state))
 		return false;
 	return scratch->packet.family == FAMILY_V4 ?
 		       icmp->type == ICMP_DESTINATION_UNREACHABLE && icmp->code != ICMP_FRAGMENTATION_NEEDED :
@@ -221,7 +228,7 @@ __noinline enum step icmp_translate(hook_context *context, struct scratch *scrat
 	packet = &scratch->packet;
 	if (!packet->egress)
 		hop_lookup(context, scratch);
-	hop_leave_room(&scratch->rewrite);
+	hop_leave_room(context, scratch);
 	obstacle = obstacle_of(context, packet, &scratch->rewrite);
 	scratch->obstacle = obstacle;
 	if (is_drop(obstacle) || stays_untranslated(obstacle))
@@ -229,6 +236,8 @@ __noinline enum step icmp_translate(hook_context *context, struct scratch *scrat
 	routed = is_routed(packet, obstacle);
 	if (routed && (!pop_vlan_tag(context, packet) || !rewrite_macs(context, &scratch->rewrite.hop)))
 		return refuse(scratch, REASON_REWRITE_FAILED);
+	if (scratch->rewrite.mode & MODE_CROSS_FAMILY)
+		return icmp_change_family(context, scratch) ? STEP_SEND : refuse(scratch, REASON_UNTRANSLATABLE);
 	if (mode_keeps_addresses(scratch->rewrite.mode) ? routed && !mode_forward(context, scratch) :
 							  !icmp_rewrite(context, scratch, routed))
 		return refuse(scratch, REASON_REWRITE_FAILED);

@@ -19,7 +19,10 @@ static __always_inline void entry_begin(hook_context *context, const struct pack
 {
 	struct flow *flow = &entry->flow;
 
-	flow->state = is_udp(packet) ? FLOW_UDP_NEW : is_syn(packet) ? FLOW_SYN_SENT : FLOW_PICKED_UP;
+	if (is_udp(packet))
+		flow->state = service->flags & SERVICE_PER_DATAGRAM ? FLOW_PER_DATAGRAM : FLOW_UDP_NEW;
+	else
+		flow->state = is_syn(packet) ? FLOW_SYN_SENT : FLOW_PICKED_UP;
 	flow->seen = jiffies();
 	flow->created = flow->seen;
 	if (is_udp(packet))

@@ -91,7 +91,8 @@ static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 	struct packet *packet = &scratch->packet;
 
 	entry_from_key(&scratch->entry, packet->family, &packet->key, DIRECTION_REPLY);
-	if (trace_find_flow(scratch, DIRECTION_REPLY))
+	if (trace_find_flow(scratch, DIRECTION_REPLY) ||
+	    (record_read_per_datagram(&scratch->entry, DIRECTION_REPLY) && trace_find_flow(scratch, DIRECTION_REPLY)))
 		return true;
 	entry_from_key(&scratch->entry, packet->family, &packet->key, DIRECTION_FORWARD);
 	return !egress && (trace_find_flow(scratch, DIRECTION_FORWARD) || trace_find_listener(scratch));
@@ -224,8 +225,10 @@ __noinline int trace_end(hook_context *context, struct scratch *scratch, enum tr
 		return 0;
 	tracing->is_active = false;
 	trace = &tracing->trace;
-	/* Look the flow up again, because the packet may have opened it or changed its target. */
-	if (trace->direction == DIRECTION_FORWARD) {
+	if (scratch->entry.flow.state == FLOW_PER_DATAGRAM) { /* only the pipeline knows this datagram's target */
+		ends_from_entry(&trace->ends, &scratch->entry, flow_proxy(&scratch->entry.flow));
+	} else if (trace->direction == DIRECTION_FORWARD) {
+		/* Look the flow up again, because the packet may have opened it or changed its target. */
 		entry_set_client(&scratch->entry, trace->ends.family, trace->ends.protocol, trace->ends.client,
 				 trace->ends.client_port);
 		entry_set_vip(&scratch->entry, trace->ends.vip, trace->ends.vip_port);

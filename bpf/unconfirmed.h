@@ -92,6 +92,8 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 		return STEP_FIND_CONFIRMED;
 	if (!is_direct && entry->states & REPLACED && find_deleted(context, scratch))
 		return STEP_TRACK_DELETED;
+	if (record_read_per_datagram(entry, DIRECTION_REPLY))
+		return STEP_TRACK_UNCONFIRMED_REPLY;
 	if (may_await_upgrade(&scratch->packet, settings))
 		return refuse(scratch, REASON_FLOW_PENDING);
 	return scratch->may_be_request ? STEP_FIND_UNCONFIRMED_REQUEST : refuse(scratch, REASON_NOT_SERVICE);
@@ -193,6 +195,8 @@ __noinline enum step find_unconfirmed_request(hook_context *context, struct scra
 		return !is_syn(packet) && was_just_confirmed(entry) ? STEP_FIND_CONFIRMED :
 								      refuse(scratch, REASON_NOT_SERVICE);
 	scratch->service = *service;
+	if (service->flags & SERVICE_PER_DATAGRAM)
+		return STEP_OPEN_DATAGRAM;
 	return opens ? STEP_OPEN_FLOW : pick_up(context, scratch, service);
 }
 

@@ -198,7 +198,9 @@ __noinline int flow_examine(__u32 id)
 			flow_expire(id, flow, word, expiry);
 	} else if (is_in(CONFIRMED, state_of(word))) {
 		active_for = active_timeout(flow, word, settings);
-		if (idle > retention_of(flow, word, settings, expiry))
+		if (is_open(flow, word) && is_due_for_idle_reset(flow, idle, settings))
+			flow_delete(id, flow, word, FLOW_TIMED_OUT);
+		else if (idle > retention_of(flow, word, settings, expiry))
 			flow_expire(id, flow, word, expiry);
 		else if (idle <= active_for)
 			/* The flow is active. Undo a move to FLOW_SILENT (timed out) that raced with a packet. */

@@ -84,6 +84,8 @@ __noinline int bind_reject(hook_context *context, struct scratch *scratch)
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress)
 {
 	(void)egress;
+	if (step == STEP_FRAGMENT)
+		return fragment_packet(context, scratch);
 	if (step == STEP_HOLD_SEGMENT)
 		return segment_hold(context);
 	if (step != STEP_REFUSE)

@@ -96,7 +96,7 @@ __noinline bool order_prefetch(__u32 index)
 
 	if (!order || !settings || order->work == ORDER_NOTHING)
 		return false;
-	home = flow_home(settings, order->family, order->client, order->client_port, order->protocol);
+	home = flow_home(settings, 0, order->family, order->client, order->client_port, order->protocol);
 	bucket = bucket_find(home.bucket);
 	if (bucket)
 		bucket_prefetch(bucket, home.way, order->family);

@@ -111,6 +111,8 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 {
 	if (step == STEP_HAND_OVER)
 		return hand_over(context);
+	if (step == STEP_FRAGMENT && !egress)
+		return fragment_packet(context, scratch);
 	if (step == STEP_HOLD_SEGMENT)
 		return segment_hold(context);
 	if (step == STEP_HOLD_FRAGMENT) {
@@ -171,6 +173,8 @@ int weir_ingress(struct __sk_buff *context)
 	/* Packets that deliver_locally() has sent to the loopback interface are already translated. */
 	if (!scratch || (context->ifindex == LOOPBACK_INTERFACE && is_sent(context)))
 		return TC_ACT_UNSPEC;
+	if (is_being_split(context) && !cut_next_fragment(context))
+		return drop(REASON_REWRITE_FAILED);
 	if (is_tracing())
 		trace_begin(context, scratch, TRACE_INGRESS);
 	return traced(context, scratch, balance(context, scratch, false));

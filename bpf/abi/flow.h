@@ -36,6 +36,8 @@ enum flow_state {
 	 */
 	FLOW_GUEST = 12,
 	FLOW_GUEST_CLOSING = 13, /* the flow was in FLOW_GUEST, and its target has sent a FIN */
+	/* Half open, and never confirmed: leads a target's answers back to a client of a :per-datagram listener. */
+	FLOW_PER_DATAGRAM = 14,
 };
 
 /* Bits of flow.flags. */
@@ -43,7 +45,7 @@ enum flow_flag {
 	FLOW_FIN_CLIENT = 1,
 	FLOW_FIN_TARGET = 2,
 	FLOW_RESET = 4,		    /* either end has sent an RST */
-	FLOW_DELETED = 8,	    /* an operator has ended the flow */
+	FLOW_DELETED = 8,	    /* Weir has ended the flow, for example at an operator's request */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has sent an RST, or has both sent its FIN and acknowledged the client's FIN */
 	FLOW_PROMOTED = 32,	    /* set only in an EVENT_OPENED event: this node has taken the flow over from a peer */
 	/*
@@ -51,6 +53,7 @@ enum flow_flag {
 	 * record.
 	 */
 	FLOW_REOPENING = 64,
+	FLOW_TIMED_OUT = 128, /* with FLOW_DELETED: :on-idle :reset has ended the flow */
 };
 
 /* The FIN and RST flags of a TCP flow. Peers exchange these bits, so their values must not change. */
@@ -63,6 +66,7 @@ enum flow_mode {
 	MODE_DSR = 2,	   /* nothing is translated, and the target answers the client directly */
 
 	/* The remaining values are flags that are ORed with one of the modes above. */
+	MODE_CROSS_FAMILY = 4,	 /* with MODE_FULL_NAT: the client and the target differ in address family */
 	MODE_PROXY_V1 = 8,	 /* the target first receives a PROXY protocol header */
 	MODE_PROXY_V2 = 16,
 	MODE_NO_TIMESTAMPS = 32, /* the timestamp option is removed from the SYN, see mode/source_port.h */

@@ -41,8 +41,9 @@ struct proxy_options {
 	__u32 persistence_group;       /* a hash of the persistence group's name, so that the value is the same on all nodes */
 	__u32 persistence_timeout_sec; /* 0: the proxy does not use the persistence table */
 	__u16 persistence_prefix[2];   /* the prefix lengths for IPv4 and IPv6 clients */
+	__u32 resets_idle;	       /* nonzero with :on-idle :reset */
 };
-WEIR_ASSERT_SIZE(struct proxy_options, 20);
+WEIR_ASSERT_SIZE(struct proxy_options, 24);
 
 struct persistence_key {
 	__be32 client[4]; /* masked to the prefix length */

@@ -97,7 +97,7 @@
 	X(TARGET_LIMITED, 32, DROPPED, WARN, "New connections to a target exceed :rate-limits.") \
 	/* No target can answer: the only target is the client itself, or the client has a loopback address. */ \
 	X(OWN_CLIENT, 33, DROPPED, WARN, "No target can answer these clients: they are the only target themselves, or use a loopback address.") \
-	/* An operator or :on-unhealthy has ended the packet's connection; both ends get an RST. */ \
+	/* An operator, :on-unhealthy or :on-idle has ended the packet's connection; both ends get an RST. */ \
 	X(ENDED, 34, DROPPED, HARMLESS, "Segments of connections that were deleted or reset on purpose. Both ends get an RST.") \
 	/* A packet from the network has a loopback address, or enough VLAN 0 tags to hide one from the parser. */ \
 	X(LOOPBACK, 35, DROPPED, WARN, "Packets from the network with a loopback address: they are forged.") \
@@ -158,7 +158,11 @@
 	/* A target refused a SYN. The connection can be retried on another target. */ \
 	X(SYN_REFUSED, 63, DROPPED, WARN, "Targets refused new connections, which then went to others: see which target is down.") \
 	/* A SYN goes to another target, because the previous one refused it or did not answer. */ \
-	X(RETRIED, 64, FORWARDED, WARN, "New connections were retried on another target after a refusal or timeout, as :retries allows.")
+	X(RETRIED, 64, FORWARDED, WARN, "New connections were retried on another target after a refusal or timeout, as :retries allows.") \
+	/* A full NAT or DSR packet exceeds the path MTU and has no DF flag, so it was split. */ \
+	X(FRAGMENTED, 65, FORWARDED, HARMLESS, "IPv4 packets in full NAT or direct server return that exceed the path MTU and were fragmented, which is slower.") \
+	/* A packet has no equivalent in the other address family (RFC 7915). */ \
+	X(UNTRANSLATABLE, 66, DROPPED, WARN, "Packets that cannot be translated between IPv4 and IPv6, such as fragmented datagrams without a UDP checksum.")
 
 enum reason {
 #define ENUMERATOR(name, number, ...) REASON_##name = number,

@@ -136,7 +136,7 @@ struct scratch {
 	struct quote quote;
 	struct port_choice ports;
 };
-WEIR_ASSERT_SIZE(struct scratch, 728);
+WEIR_ASSERT_SIZE(struct scratch, 736);
 
 /* clang-format on */
 

@@ -54,6 +54,8 @@ enum service_flag {
 	SERVICE_LEAST = 32768,	/* :algorithm :least-connections */
 	SERVICE_STORED = 65536, /* :session-persistence with a timeout */
 	SERVICE_ACCESS = 131072, /* :allow or :deny */
+	SERVICE_PER_DATAGRAM = 262144, /* :per-datagram true; UDP only */
+	SERVICE_CROSS_FAMILY = 524288, /* :cross-family true */
 };
 
 #define FAMILY_SOURCES 16
@@ -69,8 +71,14 @@ struct service {
 	__u16 source_counts[2]; /* the number of IPv4 and of IPv6 source addresses; 0: the data path chooses the address */
 	__u32 gue_port;		/* with SERVICE_TUNNEL: the UDP port for GUE; 0: use IP in IP */
 	__u8 sources[2 * FAMILY_SOURCES]; /* the :source-addresses, as indices in the map "sources"; the first half is for IPv4, the second for IPv6 */
+	/*
+	 * With SERVICE_CROSS_FAMILY: the listener's first IPv4 and first IPv6 VIP, as indices in the map "sources". They
+	 * can be the source address for clients of the other family. 0: the listener has no VIP of that family.
+	 */
+	__u8 vips[2];
+	__u8 pad[2];
 };
-WEIR_ASSERT_SIZE(struct service, 88);
+WEIR_ASSERT_SIZE(struct service, 96);
 
 /*
  * The key of a route that selects a target group by the client's address. All proxies and both address families share

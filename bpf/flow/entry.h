@@ -14,10 +14,27 @@
  */
 static __always_inline void entry_locate(struct flow_entry *entry, const struct settings *settings)
 {
-	entry->home = flow_home(settings, entry->flow.family, entry->addresses.client, entry->flow.client_port,
+	entry->home = flow_home(settings, 0, entry->flow.family, entry->addresses.client, entry->flow.client_port,
 				entry->flow.protocol);
 	entry->id = NO_FLOW;
 	entry->states = ANY_STATE;
+}
+
+/*
+ * Like entry_locate(), but for a flow in FLOW_PER_DATAGRAM. One client port has such a flow for each target, so the
+ * target is hashed too. Otherwise a large pool would overfill the client's bucket.
+ */
+__noinline int entry_locate_by_target(struct flow_entry *entry)
+{
+	const struct settings *settings = settings_find();
+
+	if (!entry || !settings)
+		return 0;
+	entry->home = flow_home(settings, hash_mix(settings->table_key, (__u64)entry->flow.address << 16 | entry->flow.port),
+				entry->flow.family, entry->addresses.client, entry->flow.client_port, entry->flow.protocol);
+	entry->id = NO_FLOW;
+	entry->states = ANY_STATE;
+	return 0;
 }
 
 /*

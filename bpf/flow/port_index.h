@@ -62,7 +62,7 @@ static __always_inline struct port_key port_key_of(const struct flow *flow)
 		.target_port = flow->port,
 		.source_port = flow->source_port,
 		.protocol = flow->protocol,
-		.family = flow->family,
+		.family = translated_family(flow),
 	};
 }
 
@@ -74,7 +74,7 @@ static __always_inline bool has_ports(const struct flow *flow, const struct port
 {
 	__u32 difference = (flow->address ^ key->target) | (flow->port ^ key->target_port) |
 			   (flow->source_port ^ key->source_port) | (flow->protocol ^ key->protocol) |
-			   (flow->family ^ key->family);
+			   (translated_family(flow) ^ key->family);
 
 	barrier_var(difference); /* compile the test as one branch; more branches mean more verifier work */
 	return !difference;

@@ -66,6 +66,18 @@ static __always_inline bool record_peek(struct flow_entry *entry, enum direction
 }
 
 /*
+ * Like record_read(), but for a flow in FLOW_PER_DATAGRAM. The entry's key must include the target. Afterwards the
+ * entry can no longer be used to look up other kinds of flows.
+ */
+static __always_inline bool record_read_per_datagram(struct flow_entry *entry, enum direction direction)
+{
+	if (entry->flow.protocol != IPPROTO_UDP)
+		return false;
+	entry_locate_by_target(entry);
+	return record_read(entry, direction, PER_DATAGRAM);
+}
+
+/*
  * Overwrites a record with the entry, which has the same addresses and ports. The caller must hold the bucket's lock.
  */
 static __always_inline void record_overwrite(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * The state machine of a flow. flow_next() is the only function that derives one state from another. A flow that a
- * packet opens begins in SYN_SENT, PICKED_UP or UDP_NEW. A flow that a peer replicates begins in SHADOWED. abi/flow.h
- * describes each state.
+ * packet opens begins in SYN_SENT, PICKED_UP, UDP_NEW or PER_DATAGRAM. A flow that a peer replicates begins in
+ * SHADOWED. abi/flow.h describes each state.
  *
  * "Confirmed" means ESTABLISHED, CLOSING or SILENT (idle beyond its timeout). "Half open" includes PICKED_UP (first
  * seen in mid-stream) and GUEST (validated, but the table is full). A REPLACED flow has ended, and waits for the expiry
@@ -28,7 +28,8 @@
  *   ESTABLISHED, SILENT      ON_MOVED_TO_PEER   a peer has seen it more recently           REPLACED, not reported
  *   REPLACED                 ON_FORGET          a new flow has the same key                REPLACED, with its client erased
  *
- * ON_FLAGS and ON_REOPENING_ENDED change only flags. Half-open flows also end by timeout or eviction.
+ * ON_FLAGS and ON_REOPENING_ENDED change only flags. Half-open flows also end by timeout or eviction. A flow in
+ * PER_DATAGRAM is never validated.
  *
  * Sequence numbers are not tracked, because that would cost a write for each packet. So a client's FIN or RST may be
  * forged, and must not move a connection to another target. For that reason, a client's RST alone only sets a flag, and
@@ -274,6 +275,20 @@ static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 }
 
 /*
+ * Ends a confirmed flow, and has both endpoints reset if the flow is a TCP connection (see deleted.h). Returns false if
+ * the flow has ended already. "added" holds further flags to set.
+ */
+static __always_inline bool flow_delete(__u32 id, struct flow *flow, __u64 word, __u8 added)
+{
+	if (!flow_change(id, word, ON_END, FLOW_DELETED | added))
+		return false;
+	flow->seen = jiffies();
+	if (was_deleted(flow, flow_word(flow)))
+		probe_deleted(id, flow);
+	return true;
+}
+
+/*
  * Returns the idle timeout of a flow that has completed its handshake, in jiffies. While the table has spare capacity,
  * a flow may outlive this timeout in the state FLOW_SILENT.
  */
@@ -292,6 +307,18 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 	if (own)
 		return own * settings->hz;
 	return protocol == IPPROTO_UDP ? settings->udp_timeout : settings->established_timeout;
+}
+
+/*
+ * Whether :on-idle :reset applies to a flow whose timestamp is this many jiffies old. Packets update the timestamp only
+ * once a second, so the connection may have been idle for a second less.
+ */
+static __always_inline bool is_due_for_idle_reset(const struct flow *flow, __u32 idle, const struct settings *settings)
+{
+	const struct proxy_options *options = options_of(flow_proxy(flow), settings);
+
+	return options && options->resets_idle && flow->protocol == IPPROTO_TCP &&
+	       idle > flow_timeout(flow_proxy(flow), FLOW_ESTABLISHED, IPPROTO_TCP) + settings->hz;
 }
 
 #endif

@@ -31,12 +31,12 @@
 
 /*
  * Hashes a client's address and port to a bucket, a tag and a preferred position ("way") in the bucket. The Java class
- * FlowBuckets computes the same bucket.
+ * FlowBuckets computes the same bucket. "salt" is 0, except in entry_locate_by_target().
  */
-static __always_inline struct flow_home flow_home(const struct settings *settings, __u8 family, const __be32 *client,
-						  __be16 port, __u8 protocol)
+static __always_inline struct flow_home flow_home(const struct settings *settings, __u64 salt, __u8 family,
+						  const __be32 *client, __be16 port, __u8 protocol)
 {
-	__u64 hash = hash_mix(settings->table_key, (__u64)client[0] << 32 | (__u32)port << 8 | protocol);
+	__u64 hash = hash_mix(settings->table_key ^ salt, (__u64)client[0] << 32 | (__u32)port << 8 | protocol);
 	__u32 way;
 
 	if (family == FAMILY_V6) {
@@ -109,10 +109,20 @@ static __always_inline struct tunnel tunnel_of(const struct flow *flow)
 	return flow->mode & MODE_DSR ? flow->tunnel : (struct tunnel){};
 }
 
-/* The address family of a flow's target. It differs from the client's only with a tunnel. */
+/*
+ * The address family of a flow's translated packets: the client's, or with MODE_CROSS_FAMILY the other one. It has no
+ * branch, because the fast path uses it.
+ */
+static __always_inline __u8 translated_family(const struct flow *flow)
+{
+	_Static_assert((FAMILY_V4 ^ FAMILY_V6) == MODE_CROSS_FAMILY >> 1, "the mode's bit must toggle the family");
+	return flow->family ^ (flow->mode & MODE_CROSS_FAMILY) >> 1;
+}
+
+/* The address family of a flow's target. It differs from the client's with a tunnel, and with MODE_CROSS_FAMILY. */
 static __always_inline __u8 target_family(const struct flow *flow)
 {
-	return tunnel_of(flow).family ?: flow->family;
+	return tunnel_of(flow).family ?: translated_family(flow);
 }
 
 /* Returns FAMILY_V6 if the client or the target is IPv6. Such a record takes two positions in its bucket. */

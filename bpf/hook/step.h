@@ -13,6 +13,7 @@ enum step {
 	STEP_FIND_UNCONFIRMED_REPLY,
 	STEP_FIND_UNCONFIRMED_REQUEST,
 	STEP_OPEN_FLOW,
+	STEP_OPEN_DATAGRAM, /* the listener has :per-datagram */
 	STEP_RESELECT, /* the flow needs another target; if there is none, the packet is refused with scratch->reason */
 	STEP_TAKE_PORT,
 	STEP_TRACK_UNCONFIRMED_REQUEST,
@@ -34,6 +35,7 @@ enum step {
 	STEP_HAND_OVER, /* the packet is passed on to weir_hello, the SYN proxy for SNI routing */
 	STEP_RETRY, /* the target has refused the SYN of the flow in scratch->entry, so try another target */
 	STEP_ICMP, /* the packet is neither TCP nor UDP, and may be an ICMP error about a flow */
+	STEP_FRAGMENT, /* the packet exceeds the MTU in scratch->rewrite, and may be fragmented */
 	STEP_HOLD_FRAGMENT, /* the packet is an IP fragment that must wait for its datagram's first fragment */
 	STEP_HOLD_SEGMENT, /* the packet must not reach the target before the PROXY header */
 };

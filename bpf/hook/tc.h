@@ -5,6 +5,7 @@
 
 #include "flow/direct.h"
 #include "mode/mode.h"
+#include "output/fragmentation.h"
 #include "output/guard.h"
 #include "output/send.h"
 
@@ -101,6 +102,34 @@ static __always_inline bool hook_make_room(hook_context *context, struct tunnel 
 				    outer | BPF_F_ADJ_ROOM_FIXED_GSO);
 }
 
+static __always_inline bool hook_replace_ip_header(hook_context *context, const struct packet *packet,
+						   __u32 extension_bytes)
+{
+	const int options = packet->transport - ETH_HLEN - ip_header_length(packet->family);
+	const struct ipv6hdr zeros = {};
+
+	if (options && bpf_skb_adjust_room(context, -options, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
+		return false;
+	/* Zeroing the IPv6 header removes it from skb->csum. An IPv4 header sums to zero anyway, unless it had options. */
+	if (packet->family == FAMILY_V6 ?
+		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :
+		    options && bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct iphdr), BPF_F_RECOMPUTE_CSUM))
+		return false;
+	return !bpf_skb_change_proto(context, ethertype_of(other_family(packet->family)), 0) &&
+	       !(extension_bytes && bpf_skb_adjust_room(context, extension_bytes, BPF_ADJ_ROOM_NET, 0));
+}
+
+/*
+ * Whether a packet can be translated to the other address family. IPv6 requires a UDP checksum, so this function adds a
+ * missing one. That is impossible in a fragment (RFC 7915 section 4.5).
+ */
+__noinline bool prepare_other_family(hook_context *context, struct packet *packet)
+{
+	if (!packet || packet->egress || context->len - packet->transport > IPV4_PAYLOAD_MAX)
+		return false;
+	return !lacks_udp_checksum(context, packet) || (!is_fragment(packet) && complete_checksum(context, packet, true));
+}
+
 __noinline enum step tc_translate(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
@@ -112,6 +141,10 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 	packet = &scratch->packet;
 	obstacle = obstacle_of(context, packet, &scratch->rewrite);
 	scratch->obstacle = obstacle;
+	if (obstacle == REASON_FRAGMENTED) /* the fragments are counted instead of the packet */
+		return STEP_FRAGMENT;
+	if (scratch->rewrite.mode & MODE_CROSS_FAMILY && !is_drop(obstacle) && !prepare_other_family(context, packet))
+		return refuse(scratch, REASON_UNTRANSLATABLE);
 	if (obstacle != REASON_REPLY_BY_STACK) /* a reply that goes through the kernel's stack is counted at egress */
 		count_packet(scratch, settings);
 	if (is_drop(obstacle) || stays_untranslated(obstacle))

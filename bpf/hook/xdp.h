@@ -93,6 +93,14 @@ static __always_inline bool hook_make_room(hook_context *context, struct tunnel 
 	return !bpf_xdp_adjust_head(context, -(int)tunnel_overhead(tunnel));
 }
 
+/* XDP handles neither options nor fragments, so only the two plain headers differ in length. */
+static __always_inline bool hook_replace_ip_header(hook_context *context, const struct packet *packet,
+						   __u32 extension_bytes)
+{
+	(void)extension_bytes;
+	return !bpf_xdp_adjust_head(context, packet->family == FAMILY_V6 ? IP_HEADER_DIFFERENCE : -IP_HEADER_DIFFERENCE);
+}
+
 __noinline enum step xdp_translate(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();

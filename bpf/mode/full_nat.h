@@ -2,6 +2,8 @@
 /*
  * Full NAT replaces both the destination and the source of a client's packets. The target replies to an address of this
  * host, so it needs no route to the client through this host. A flow is confirmed and closed as in nat.h.
+ *
+ * With MODE_CROSS_FAMILY, the target and the source address have the other address family than the client and the VIP.
  */
 #ifndef WEIR_MODE_FULL_NAT_H
 #define WEIR_MODE_FULL_NAT_H
@@ -41,7 +43,7 @@ __noinline bool is_on_this_host(struct target *target)
 }
 
 /* Whether a listener with these flags translates the source of a client's packets to a target. */
-static __always_inline bool translates_source(__u32 flags, const struct target *target, const __be32 *client)
+static __always_inline bool translates_source(__u32 flags, const struct target *target, __u8 family, const __be32 *client)
 {
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
@@ -52,9 +54,18 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	 * their source, and the kernel would drop them. Loopback clients are exempt, because their packets never leave
 	 * this host.
 	 */
-	if (is_on_this_host((struct target *)target))
+	if (target->family == family && is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
 	return flags & SERVICE_FULL_NAT || !nat_can_answer(target, client) || is_in_network_of(target, client);
+}
+
+/* Returns the listener's VIP of the target's family if it lies in the target's subnet, or else SOURCE_NONE. */
+static __always_inline __u8 vip_for_other_family(const struct service *service, const struct target *target)
+{
+	__u32 index = target->family == FAMILY_V6 ? service->vips[1] : service->vips[0];
+	const struct own_address *vip = index ? bpf_map_lookup_elem(&sources, &index) : NULL;
+
+	return vip && is_in_network_of(target, vip->address) ? index : SOURCE_NONE;
 }
 
 /*
@@ -66,9 +77,12 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 						  const struct target *target)
 {
 	struct flow *flow = &entry->flow;
+	const bool crosses = target->family != flow->family;
 
-	flow->mode |= MODE_FULL_NAT;
+	flow->mode |= MODE_FULL_NAT | (crosses ? MODE_CROSS_FAMILY : 0);
 	flow->source = listed_source(service, flow, 0);
+	if (!flow->source && crosses)
+		flow->source = vip_for_other_family(service, target);
 	if (flow->source)
 		return REASON_NONE;
 	/*
@@ -77,7 +91,7 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	 * - The target is on this host, so no route supplies a source address. The target can reach the VIP, because
 	 *   here it is also the client that connected to the VIP; see translates_source().
 	 */
-	if ((is_in_network_of(target, entry->addresses.vip) || is_on_this_host((struct target *)target)) &&
+	if (!crosses && (is_in_network_of(target, entry->addresses.vip) || is_on_this_host((struct target *)target)) &&
 	    (service->flags & SERVICE_HAS_VIP || is_own_address(flow->family, entry->addresses.vip))) {
 		flow->source = SOURCE_VIP;
 		return REASON_NONE;
@@ -109,9 +123,10 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		return false;
 	flow = &bucket->flows[way_of(slot.flow)];
 	addresses = addresses_in(bucket, slot.flow);
-	if (flow->state == FLOW_NONE || !has_ports(flow, &wanted))
+	if (flow->state == FLOW_NONE || !has_ports(flow, &wanted) ||
+	    (family == FAMILY_V6 && !same_address(addresses->target, key->source)))
 		return false;
-	if (family == FAMILY_V6)
+	if (flow->family == FAMILY_V6)
 		entry_set_client(entry, FAMILY_V6, key->protocol, addresses->client, flow->client_port);
 	else
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);

@@ -37,10 +37,10 @@ static __always_inline bool mode_has_fast_syn(const struct service *service)
 	return mode_is_plain_listener(service) || service->flags & SERVICE_DSR;
 }
 
-/* Whether a listener with these flags can reach a target. The address families must match, unless a tunnel is used. */
+/* Whether a listener with these flags can reach a target. Only tunnels and :cross-family reach the other family. */
 static __always_inline bool mode_reaches(__u32 flags, const struct target *target, __u8 family)
 {
-	return target && (target->family == family || (flags & SERVICE_TUNNEL && target->family));
+	return target && (target->family == family || (flags & (SERVICE_TUNNEL | SERVICE_CROSS_FAMILY) && target->family));
 }
 
 /* Whether a target's replies can reach this client. "flags" are the listener's flags. */
@@ -91,7 +91,7 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 		return REASON_NO_TARGET;
 	flow = &scratch->entry.flow;
 	flags = scratch->service.flags;
-	if (translates_source(flags, target, scratch->entry.addresses.client))
+	if (translates_source(flags, target, flow->family, scratch->entry.addresses.client))
 		reason = full_nat_begin(&scratch->entry, &scratch->service, target);
 	tcp = is_udp(&scratch->packet) ? NULL : tcp_header(context, &scratch->packet);
 	if (flags & SERVICE_DSR) {

@@ -8,11 +8,12 @@
 #include "mode/nat.h"
 #include "mode/proxy_protocol.h"
 #include "mode/splice.h"
+#include "packet/cross_family.h"
 
-/* Returns a flow's forwarding mode (NAT, full NAT or DSR), without option bits such as MODE_PROXY. */
+/* Returns a flow's forwarding mode (NAT, full NAT or DSR) and MODE_CROSS_FAMILY, without other option bits. */
 static __always_inline enum flow_mode base_mode(const struct flow *flow)
 {
-	return flow->mode & (MODE_FULL_NAT | MODE_DSR);
+	return flow->mode & (MODE_FULL_NAT | MODE_DSR | MODE_CROSS_FAMILY);
 }
 
 /*
@@ -31,11 +32,13 @@ static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct f
 		.sequence_offset = flow->sequence_offset,
 		.scales = flow->scales,
 	};
+	if (mode & MODE_CROSS_FAMILY) /* all addresses are then stored in full, the IPv4 ones padded with zeros */
+		family = FAMILY_V6;
 	if (mode == MODE_DSR)
 		dsr_rewrite(rewrite, flow, addresses, family);
 	else
 		nat_rewrite(rewrite, flow, addresses, family, direction);
-	if (mode == MODE_FULL_NAT)
+	if (mode & MODE_FULL_NAT)
 		full_nat_rewrite(rewrite, flow, addresses, family, direction);
 }
 
@@ -129,6 +132,13 @@ __noinline bool mode_forward(hook_context *context, struct scratch *scratch)
 	return scratch && dsr_forward(context, &scratch->packet, &scratch->rewrite, &scratch->rewrite.hop);
 }
 
+/* A non-inlined wrapper of rewrite_to_other_family(). */
+__noinline bool mode_change_family(hook_context *context, struct scratch *scratch, bool routed, __u32 mode_delta)
+{
+	return scratch && rewrite_to_other_family(context, &scratch->packet, &scratch->rewrite,
+						  routed ? &scratch->rewrite.hop : NULL, mode_delta);
+}
+
 /*
  * Applies scratch->rewrite to the packet. A routed packet also gets the next hop's MACs. Returns false if the packet
  * must be dropped.
@@ -137,6 +147,8 @@ static __always_inline bool mode_apply(hook_context *context, struct scratch *sc
 {
 	if (mode_keeps_addresses(scratch->rewrite.mode))
 		return !routed || mode_forward(context, scratch);
+	if (scratch->rewrite.mode & MODE_CROSS_FAMILY)
+		return mode_change_family(context, scratch, routed, mode_translate(context, scratch));
 	return rewrite_packet(context, &scratch->packet, &scratch->rewrite, routed ? &scratch->rewrite.hop : NULL,
 			      mode_translate(context, scratch));
 }
@@ -157,11 +169,12 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 
 /*
  * Whether an ICMP error may report this path MTU. to_target is true for an error sent to the target, and false for an
- * error sent to the client. See SHARED_MTU_MIN for why a full-NAT target is not sent small MTUs.
+ * error sent to the client. See SHARED_MTU_MIN for why a full-NAT target is not sent small MTUs. With
+ * MODE_CROSS_FAMILY, no MTU is harmful, because the IPv6 side never goes below its minimum MTU.
  */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {
-	return !to_target || !(rewrite->mode & MODE_FULL_NAT) || mtu >= SHARED_MTU_MIN;
+	return !to_target || (rewrite->mode & (MODE_FULL_NAT | MODE_CROSS_FAMILY)) != MODE_FULL_NAT || mtu >= SHARED_MTU_MIN;
 }
 
 /*

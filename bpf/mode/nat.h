@@ -93,7 +93,7 @@ static __always_inline bool nat_request_confirms(hook_context *context, const st
 	const __u8 state = entry->flow.state;
 
 	if (is_udp(packet))
-		return state != FLOW_UDP_NEW || is_a_second_old(&entry->flow, settings);
+		return state != FLOW_PER_DATAGRAM && (state != FLOW_UDP_NEW || is_a_second_old(&entry->flow, settings));
 	if (nat_note_early_fin(context, packet, entry)) {
 		record_write(entry, HALF_OPEN);
 		return false;
@@ -114,7 +114,8 @@ static __always_inline bool nat_reply_matters(const struct packet *packet, const
 					      const struct settings *settings)
 {
 	if (is_udp(packet))
-		return flow->state != FLOW_UDP_ANSWERED || is_a_second_old(flow, settings);
+		return flow->state != FLOW_PER_DATAGRAM &&
+		       (flow->state != FLOW_UDP_ANSWERED || is_a_second_old(flow, settings));
 	return packet->tcp_flags & (TCP_SYN | TCP_RST) || is_in(PICKED_UP | STATE(FLOW_GUEST), flow->state);
 }
 

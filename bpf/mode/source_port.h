@@ -124,7 +124,7 @@ __noinline bool collides_with_listener(struct flow_entry *entry)
 	if (!entry || !may_be_in_range(entry->flow.source_port))
 		return true;
 	source_address(source, &entry->flow, entry->addresses.vip, 4);
-	return listener_at(source, entry->flow.source_port, entry->flow.protocol, entry->flow.family);
+	return listener_at(source, entry->flow.source_port, entry->flow.protocol, translated_family(&entry->flow));
 }
 
 /*
@@ -147,7 +147,7 @@ static __always_inline __u32 random_source_port(const struct settings *settings)
  */
 static __always_inline __u8 listed_source(const struct service *service, const struct flow *flow, __u32 try)
 {
-	return nth_source(service, flow->family, hash_mix(0, flow->client) + try / ADDRESS_TRIES);
+	return nth_source(service, translated_family(flow), hash_mix(0, flow->client) + try / ADDRESS_TRIES);
 }
 
 /* Computes the cost (enum port_cost) of using the source address and port in scratch->entry. */

@@ -126,6 +126,8 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 		entry_assign(entry, order->index, target);
 		set_first_sequence(&entry->flow, order->first_sequence);
 	}
+	if (order->state == FLOW_PER_DATAGRAM)
+		entry_locate_by_target(entry);
 	if (record_insert(entry) != INSERT_DONE)
 		return ORDER_REFUSED;
 	if (!is_in(HALF_OPEN, order->state))

@@ -13,12 +13,7 @@ static __always_inline enum order_result order_end(const struct flow_entry *entr
 {
 	struct flow *flow = id < 0 ? NULL : flow_at(id);
 
-	if (!flow || !flow_change(id, flow_word(&entry->flow), ON_END, FLOW_DELETED))
-		return ORDER_ABSENT;
-	flow->seen = jiffies();
-	if (was_deleted(flow, flow_word(flow)))
-		probe_deleted(id, flow);
-	return ORDER_DONE;
+	return flow && flow_delete(id, flow, flow_word(&entry->flow), 0) ? ORDER_DONE : ORDER_ABSENT;
 }
 
 /*
@@ -40,6 +35,17 @@ static __always_inline bool delete_shadow(struct flow_entry *shadow, const struc
 }
 
 /*
+ * Whether a peer has reset a connection as idle although its packets pass through this node. That happens if the
+ * connection has moved here, and the peer has not learned of the move, for example during a partition.
+ */
+static __always_inline bool is_idle_only_on_peer(const struct flow_order *order, const struct flow *flow,
+						 const struct settings *settings)
+{
+	return is_due_for_idle_reset(flow, order->idle + settings->hz, settings) &&
+	       !is_due_for_idle_reset(flow, elapsed(flow->seen, jiffies()) + 2 * settings->hz, settings);
+}
+
+/*
  * Ends a TCP connection that was deleted on a peer, and marks it as deleted here too. The peer sends keepalive probes
  * to both endpoints, to provoke segments that can be answered with RSTs. If this node holds the VIP, those segments
  * arrive here, so this node must send the RSTs.
@@ -56,7 +62,8 @@ __noinline enum order_result order_delete(struct flow_order *order, struct scrat
 		return ORDER_DONE;
 	id = flow_find(&scratch->entry, DIRECTION_FORWARD, CONFIRMED);
 	flow = id < 0 ? NULL : flow_at(id);
-	if (flow && is_same_connection(id, &scratch->entry) && is_peer_current(order, flow, jiffies(), settings))
+	if (flow && is_same_connection(id, &scratch->entry) && is_peer_current(order, flow, jiffies(), settings) &&
+	    !is_idle_only_on_peer(order, flow, settings))
 		order_end(&scratch->entry, id);
 	return order_remove(order, scratch);
 }

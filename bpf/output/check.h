@@ -9,6 +9,7 @@
 #ifndef WEIR_OUTPUT_CHECK_H
 #define WEIR_OUTPUT_CHECK_H
 
+#include "packet/cross_family.h"
 #include "packet/tunnel.h"
 #include "select/listener.h"
 
@@ -43,30 +44,12 @@ static __always_inline bool check_owns(hook_context *context, const struct packe
 /* Converts a TCP packet from IPv4 to IPv6 or vice versa. The new IP header gets the addresses in "rewrite". */
 __noinline bool change_family(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
-	struct ip_fields fields = { .protocol = IPPROTO_TCP };
-	const struct flow_key *key;
-	bool was_v6;
-
-	if (!packet || !rewrite || packet->transport != ETH_HLEN + ip_header_length(packet->family))
+	if (!packet || !rewrite || packet->network != ETH_HLEN ||
+	    !rewrite_to_other_family(context, packet, rewrite, NULL, 0))
 		return false;
-	key = &packet->key;
-	was_v6 = packet->family == FAMILY_V6;
-	if (bpf_l4_csum_replace(context, packet->transport + offsetof(struct tcphdr, check), 0,
-				rewrite_address_delta(rewrite), BPF_F_PSEUDO_HDR) ||
-	    bpf_skb_change_proto(context, bpf_htons(was_v6 ? ETH_P_IP : ETH_P_IPV6), 0))
-		return false;
-	/*
-	 * The IPv6 header is 20 bytes longer than the IPv4 header. bpf_skb_change_proto() has removed its first 20
-	 * bytes. The other 20 will be overwritten with the IPv4 header, so subtract them from skb->csum.
-	 */
-	if (was_v6)
-		hook_update_checksum(context, (__u16)~checksum_fold((__u64)key->source[3] + key->destination[0] +
-								    key->destination[1] + key->destination[2] +
-								    key->destination[3]));
-	fields.payload_length = packet->bytes - ip_header_length(packet->family);
-	packet->family = was_v6 ? FAMILY_V4 : FAMILY_V6;
-	packet->bytes = fields.payload_length + ip_header_length(packet->family);
-	return ip_write(context, packet->family, &fields, rewrite->source.address, rewrite->destination.address);
+	packet->family = other_family(packet->family);
+	packet->bytes += ETH_HLEN + ip_header_length(packet->family) - packet->transport;
+	return true;
 }
 
 static __always_inline bool check_readdress(hook_context *context, struct scratch *scratch, __u8 family,

@@ -100,19 +100,19 @@ static __always_inline int queue_poll(hook_context *context, struct scratch *scr
 {
 	const struct settings *settings = settings_find();
 	struct waiting_line *queue = fragment_queue_find();
-	const bool is_fragment = scratch->packet.flags & PACKET_LATER_FRAGMENT;
+	const bool is_later_fragment = scratch->packet.flags & PACKET_LATER_FRAGMENT;
 	__u32 now = jiffies(), waited = elapsed(context->cb[WAITING_SINCE], now);
 	bool must_wait;
 
 	if (!queue || !settings)
 		return TC_ACT_SHOT;
-	must_wait = is_fragment ? fragment_load_ports(&scratch->packet) != REASON_NONE : segment_must_wait(scratch);
-	if (must_wait && waited <= settings->hz / (is_fragment ? FRAGMENT_TIMEOUT_DIVISOR : SEGMENT_TIMEOUT_DIVISOR)) {
+	must_wait = is_later_fragment ? fragment_load_ports(&scratch->packet) != REASON_NONE : segment_must_wait(scratch);
+	if (must_wait && waited <= settings->hz / (is_later_fragment ? FRAGMENT_TIMEOUT_DIVISOR : SEGMENT_TIMEOUT_DIVISOR)) {
 		queue->seen = now;
 		return bpf_redirect(queue->interface, 0);
 	}
 	__sync_fetch_and_add(&queue->fragments, -1);
-	if (must_wait && !is_fragment)
+	if (must_wait && !is_later_fragment)
 		return drop(REASON_HEADER_PENDING);
 	if (must_wait)
 		fragment_give_up(&scratch->packet);

@@ -8,6 +8,7 @@
 
 #include "abi/counters.h"
 #include "flow/word.h"
+#include "packet/cross_family.h"
 #include "packet/hash.h"
 #include "packet/interface.h"
 #include "packet/rewrite.h"
@@ -92,6 +93,8 @@ static __always_inline void hop_from_fib(hook_context *context, struct hop *hop,
 /* Returns the address family of the outgoing packet, which with a tunnel is that of the outer header. */
 static __always_inline __u8 family_after(const struct packet *packet, const struct rewrite *rewrite)
 {
+	if (rewrite->mode & MODE_CROSS_FAMILY)
+		return other_family(packet->family);
 	return rewrite->tunnel.family ?: packet->family;
 }
 
@@ -208,11 +211,24 @@ static __always_inline bool target_hop_is_fresh(const struct target_counters *co
 	return hop_is_current(&counters->hop, settings) && now - counters->hop_checked < settings->hz;
 }
 
-/* Subtracts the overhead of the rewrite's tunnel, if any, from the MTU of its hop. */
-static __always_inline void hop_leave_room(struct rewrite *rewrite)
+/* Adapts a hop to a packet that changes its address family. Only TC can add a missing UDP checksum. */
+static __always_inline void hop_cross_family(hook_context *context, const struct packet *packet, struct hop *hop)
 {
-	if (rewrite->hop.mtu)
-		rewrite->hop.mtu -= tunnel_overhead(rewrite->tunnel);
+	if (!hop->mtu)
+		return;
+	hop->mtu = mtu_before_translation(packet, hop->mtu);
+	if (lacks_udp_checksum(context, packet))
+		hop->interface |= HOP_BY_TC;
+}
+
+/* Converts the MTU of the rewrite's hop to the largest size of the packet before its rewrite. */
+__noinline int hop_leave_room(hook_context *context, struct scratch *scratch)
+{
+	if (scratch && scratch->rewrite.mode & MODE_CROSS_FAMILY)
+		hop_cross_family(context, &scratch->packet, &scratch->rewrite.hop);
+	else if (scratch && scratch->rewrite.hop.mtu)
+		scratch->rewrite.hop.mtu -= tunnel_overhead(scratch->rewrite.tunnel);
+	return 0;
 }
 
 /* Sets the next hop for a client's packet, from the target's cached hop if that is fresh. */
@@ -236,7 +252,8 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 			counters->hop_arrival = scratch->packet.interface;
 		}
 	}
-	hop_leave_room(&scratch->rewrite);
+	if (scratch->rewrite.mode & (MODE_DSR | MODE_CROSS_FAMILY))
+		hop_leave_room(context, scratch);
 }
 
 /*
@@ -308,10 +325,14 @@ static __always_inline void route_to_client(hook_context *context, struct scratc
 {
 	union hop_words *hop = (union hop_words *)&scratch->rewrite.hop;
 
-	if (hook_is_egress(&scratch->packet) || client_hop_read(hop, flow, word, settings, jiffies()))
+	if (hook_is_egress(&scratch->packet))
 		return;
-	hop_lookup(context, scratch);
-	client_hop_store(flow, word, hop, settings);
+	if (!client_hop_read(hop, flow, word, settings, jiffies())) {
+		hop_lookup(context, scratch);
+		client_hop_store(flow, word, hop, settings);
+	}
+	if (scratch->rewrite.mode & MODE_CROSS_FAMILY)
+		hop_leave_room(context, scratch);
 }
 
 #endif

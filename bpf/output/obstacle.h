@@ -8,13 +8,6 @@
 
 #include "output/next_hop.h"
 
-static __always_inline bool exceeds_mtu(const struct packet *packet, __u32 mtu)
-{
-	__u32 segment = packet->transport - packet->network + packet->transport_length + packet->gso_size;
-
-	return (packet->flags & PACKET_GSO ? segment : packet->bytes) > mtu;
-}
-
 /*
  * Whether the frame has a second VLAN tag. At TC the outermost tag has been moved to the socket buffer's metadata, so
  * any tag that is left in the frame is an inner one. Such a packet belongs to a VLAN device, and is left to the kernel.
@@ -56,6 +49,16 @@ static __always_inline enum reason hop_obstacle(const struct packet *packet, con
 }
 
 /*
+ * Whether output/fragmentation.h can make a packet fit an MTU. A GSO packet of UDP holds several datagrams, which
+ * cannot be separated here.
+ */
+static __always_inline bool may_fragment(const struct packet *packet)
+{
+	return !(packet->flags & PACKET_DONT_FRAGMENT) &&
+	       (packet->key.protocol == IPPROTO_TCP || (is_udp(packet) && !(packet->flags & PACKET_GSO)));
+}
+
+/*
  * Returns the reason why a full-NAT or DSR packet cannot be redirected, or REASON_NONE. These modes cannot fall back to
  * the kernel's stack, because the stack would not forward their packets. In full NAT, the source is a local address. In
  * DSR, the destination is still the VIP.
@@ -71,7 +74,7 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 	if (packet->ttl <= 1)
 		return REASON_TTL_EXPIRED;
 	if (hop->mtu && exceeds_mtu(packet, hop->mtu))
-		return REASON_TOO_BIG;
+		return may_fragment(packet) ? REASON_FRAGMENTED : REASON_TOO_BIG;
 	if (hop->interface == HOP_LINK)
 		return REASON_LINK_LOCAL;
 	if (!(hop->interface & HOP_NO_NEIGHBOUR))

@@ -11,12 +11,12 @@
 #include "flow/syn_challenge.h"
 #include "output/send.h"
 #include "packet/icmp.h"
+#include "packet/ip_header.h"
 #include "select/limit.h"
 #include "select/rejection.h"
 
 #define ANSWER_TTL 64
 #define ICMP_ERROR_MAX_BYTES 576 /* RFC 1812 section 4.3.2.3 */
-#define IPV6_MINIMUM_MTU 1280 /* RFC 8200 section 5 */
 #define ICMPV6_ERROR_MAX_BYTES IPV6_MINIMUM_MTU /* RFC 4443 section 2.4 (c) */
 /*
  * Each CPU sends at most this many ICMP errors per second, and may send them in one burst. RSTs need no limit: an RST
@@ -260,6 +260,15 @@ __noinline bool answer_store(hook_context *context, __u32 length)
 	       !(outer.protocol && bpf_skb_vlan_push(context, outer.protocol, outer.tag));
 }
 
+/* Switches the frame to the other address family. The caller must then replace the IP packet with answer_store(). */
+static __always_inline bool answer_change_family(hook_context *context, __u8 family)
+{
+	const __be16 type = ethertype_of(family);
+
+	return !bpf_skb_change_proto(context, type, 0) &&
+	       !bpf_skb_store_bytes(context, offsetof(struct ethhdr, h_proto), &type, sizeof(type), 0);
+}
+
 /* Replaces the packet with the answer and sends it back. Returns the verdict, or 0 if that fails. */
 __noinline int answer_send(hook_context *context, __u32 length)
 {
@@ -300,12 +309,12 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
  *
  * An IPv6 client on this host is a special case. It sends packets of up to 64 kB to a local address. Linux ignores an
  * MTU that is reported for a local IPv6 address, unless it is below the MTU of that address's interface. So such a
- * client is told the minimum IPv6 MTU.
+ * client is told the minimum IPv6 MTU. No IPv6 sender is told less, even if its packets continue in IPv4.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {
-	return packet->family == FAMILY_V6 && packet->interface == LOOPBACK_INTERFACE ?
-		       min_u32(hop->mtu, IPV6_MINIMUM_MTU) :
+	return packet->family == FAMILY_V6 && (packet->interface == LOOPBACK_INTERFACE || hop->mtu < IPV6_MINIMUM_MTU) ?
+		       IPV6_MINIMUM_MTU :
 		       hop->mtu;
 }
 

@@ -63,6 +63,11 @@ __noinline int retry_syn(hook_context *context, struct scratch *scratch)
 		return TC_ACT_SHOT;
 	note_retried_refusal(&scratch->entry);
 	count_reason(REASON_SYN_REFUSED);
+	if (scratch->packet.family != scratch->entry.flow.family) {
+		scratch->packet.family = scratch->entry.flow.family;
+		if (!answer_change_family(context, scratch->packet.family))
+			return TC_ACT_SHOT;
+	}
 	length = syn_restore(scratch, &arrival);
 	if (length <= 0 || !answer_store(context, length) || bpf_skb_vlan_pop(context) || bpf_skb_vlan_pop(context) ||
 	    bpf_skb_store_bytes(context, 0, arrival.macs, sizeof(arrival.macs), 0))

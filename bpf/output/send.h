@@ -68,7 +68,7 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
 	result = fib_lookup(context, &fib);
 	if (result != BPF_FIB_LKUP_RET_SUCCESS && result != BPF_FIB_LKUP_RET_NO_NEIGH) {
 		count_reason(REASON_NO_ROUTE); /* the route was removed since the first lookup */
-		return TC_ACT_UNSPEC;
+		return rewrite->mode & MODE_CROSS_FAMILY ? TC_ACT_SHOT : TC_ACT_UNSPEC;
 	}
 	next.nh_family = fib.family;
 	__builtin_memcpy(next.ipv6_nh, fib.ipv6_dst, sizeof(next.ipv6_nh));
@@ -77,14 +77,17 @@ __noinline int send_to_neighbour(hook_context *context, struct packet *packet, s
 
 /*
  * Whether a packet for this host must be redirected to the loopback interface, because Linux would refuse it on any
- * other interface. There are two cases:
+ * other interface. There are three cases:
  *
  * - The destination is ::1. IPv6 has no route_localnet (RFC 4291 section 2.5.3).
  * - The source is one of this host's addresses. A reply to a client on this host has the VIP as its source. A packet of
  *   a peer's flow to a server on this host can have a local full-NAT address as its source.
+ * - The packet has changed its address family. It may still have a route of the old family, which a redirect removes.
  */
 static __always_inline bool needs_loopback(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
+	if (rewrite->mode & MODE_CROSS_FAMILY)
+		return true;
 	if (packet->interface == LOOPBACK_INTERFACE)
 		return false;
 	return (rewrite->direction == DIRECTION_FORWARD && packet->family == FAMILY_V6 &&
@@ -112,7 +115,7 @@ static __always_inline int deliver_locally(hook_context *context, struct packet 
  */
 static __always_inline bool may_be_refragmented(hook_context *context, const struct packet *packet, __u32 mtu)
 {
-	return packet->flags & (PACKET_FIRST_FRAGMENT | PACKET_LATER_FRAGMENT) &&
+	return is_fragment(packet) &&
 	       !(packet->flags & PACKET_DONT_FRAGMENT) && mtu && mtu < interface_mtu(context, packet->interface);
 }
 

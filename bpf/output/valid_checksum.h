@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Verifies a segment's TCP checksum at the TC hook, before its payload is copied into another segment. These functions
+ * Verifies and computes the checksum of a whole packet at the TC hook. These functions
  * borrow the per-CPU buffer for RSTs and ICMP errors (struct answer) as temporary storage.
  */
 #ifndef WEIR_OUTPUT_VALID_CHECKSUM_H
@@ -50,6 +50,30 @@ __noinline bool has_valid_checksum(hook_context *context, struct packet *packet)
 	return packet->flags & (PACKET_GSO | PACKET_FIRST_FRAGMENT) || tcp->check == pseudo ||
 	       bpf_csum_level(context, BPF_CSUM_LEVEL_QUERY) >= 0 ||
 	       checksum_fold(pseudo + bytes_sum(context, packet->transport, length)) == 0xffff;
+}
+
+/*
+ * Computes the TCP or UDP checksum of an unfragmented packet, if the sender has left that to the NIC. With "if_absent",
+ * also does so for a datagram that has no checksum. Returns false if the packet must be dropped.
+ */
+__noinline bool complete_checksum(hook_context *context, struct packet *packet, bool if_absent)
+{
+	__u32 offset, length, pseudo;
+	__u16 check;
+
+	if (!packet)
+		return false;
+	offset = packet->transport + checksum_offset(packet->key.protocol);
+	length = packet->network + packet->bytes - packet->transport;
+	pseudo = checksum_pseudo(&packet->key, length);
+	if (bpf_skb_load_bytes(context, offset, &check, sizeof(check)))
+		return false;
+	if (check != pseudo && (check || !if_absent || !is_udp(packet)))
+		return true;
+	/* An offloaded checksum field holds the sum of the pseudo header, so the bytes include that sum already. */
+	check = ~checksum_fold((check ? 0 : pseudo) + (__u32)bytes_sum(context, packet->transport, length));
+	check = check ?: 0xffff;
+	return !bpf_skb_store_bytes(context, offset, &check, sizeof(check), BPF_F_RECOMPUTE_CSUM);
 }
 
 #endif

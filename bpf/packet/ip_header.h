@@ -15,17 +15,30 @@ struct ip_fields {
 	__u16 payload_length;
 	__u8 protocol;
 	__u8 traffic_class; /* the IPv6 traffic class, or the IPv4 type of service */
+	__u8 ttl;
 	bool may_fragment; /* IPv4 only */
-	__be16 identification; /* used only if may_fragment is set */
+	__be16 identification; /* this field and the next are used only if may_fragment is set */
+	__be16 fragment; /* the MF flag and the fragment offset */
 };
+
+static __always_inline __be16 ethertype_of(__u8 family)
+{
+	return family == FAMILY_V4 ? bpf_htons(ETH_P_IP) : bpf_htons(ETH_P_IPV6);
+}
+
+/* Reads the IPv4 type of service or the IPv6 traffic class from the start of an IP header. */
+static __always_inline __u8 traffic_class_of(const void *ip, __u8 family)
+{
+	return family == FAMILY_V4 ? ((const struct iphdr *)ip)->tos : bpf_ntohs(*(const __be16 *)ip) >> 4;
+}
 
 static __always_inline bool ipv4_write(hook_context *context, const struct ip_fields *fields, __be32 from, __be32 to)
 {
 	__be32 *words = packet_at(context, ETH_HLEN, sizeof(struct iphdr));
 	__be32 first = bpf_htonl(0x45 << 24 | fields->traffic_class << 16 |
 				 (__u16)(fields->payload_length + sizeof(struct iphdr)));
-	__be32 second = fields->may_fragment ? fields->identification : (__u32)IPV4_DONT_FRAGMENT << 16;
-	__be32 third = FRESH_TTL | fields->protocol << 8;
+	__be32 second = fields->may_fragment ? fields->identification | (__u32)fields->fragment << 16 : (__u32)IPV4_DONT_FRAGMENT << 16;
+	__be32 third = fields->ttl | fields->protocol << 8;
 
 	if (!words)
 		return false;
@@ -53,7 +66,7 @@ static __always_inline bool ipv6_write(hook_context *context, const struct ip_fi
 		return false;
 	((__be16 *)words)[-1] = bpf_htons(ETH_P_IPV6);
 	words[0] = bpf_htonl(6 << 28 | fields->traffic_class << 20 | (fields->label & FLOW_LABEL));
-	words[1] = bpf_htonl((__u32)fields->payload_length << 16 | fields->protocol << 8 | FRESH_TTL);
+	words[1] = bpf_htonl((__u32)fields->payload_length << 16 | fields->protocol << 8 | fields->ttl);
 	__builtin_memcpy(&ip->saddr, from, sizeof(ip->saddr));
 	__builtin_memcpy(&ip->daddr, to, sizeof(ip->daddr));
 #pragma unroll

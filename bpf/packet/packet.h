@@ -114,6 +114,24 @@ static __always_inline bool is_udp(const struct packet *packet)
 	return packet->key.protocol == IPPROTO_UDP;
 }
 
+static __always_inline bool is_fragment(const struct packet *packet)
+{
+	return packet->flags & (PACKET_FIRST_FRAGMENT | PACKET_LATER_FRAGMENT);
+}
+
+/* Whether the packet is larger than an MTU. For a GSO packet, the size of its segments counts. */
+static __always_inline bool exceeds_mtu(const struct packet *packet, __u32 mtu)
+{
+	__u32 segment = packet->transport - packet->network + packet->transport_length + packet->gso_size;
+
+	return (packet->flags & PACKET_GSO ? segment : packet->bytes) > mtu;
+}
+
+static __always_inline __u8 other_family(__u8 family)
+{
+	return family == FAMILY_V4 ? FAMILY_V6 : FAMILY_V4;
+}
+
 /* Whether this is the first packet of a TCP connection: SYN without ACK, RST or FIN (RFC 9293 section 3.10.7). */
 static __always_inline bool is_syn(const struct packet *packet)
 {

@@ -10,6 +10,8 @@
 #define IPV4_FRAGMENT_OFFSET bpf_htons(0x1fff)
 #define IPV6_MORE_FRAGMENTS bpf_htons(0x0001)
 #define IPV6_FRAGMENT_OFFSET bpf_htons(0xfff8)
+#define IPV6_MINIMUM_MTU 1280 /* RFC 8200 section 5 */
+#define TCP_HEADER_MAX 60
 #define VLAN_TAGS 2
 #define EXTENSION_HEADERS 6
 

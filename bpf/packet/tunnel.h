@@ -30,7 +30,9 @@ static __always_inline bool tunnel_inherit(hook_context *context, const struct p
 	if (!inner)
 		return false;
 	outer->protocol = v4 ? IPPROTO_IPIP : IPPROTO_IPV6;
-	outer->traffic_class = v4 ? inner->tos : bpf_ntohs(*(const __be16 *)inner) >> 4;
+	outer->traffic_class = traffic_class_of(inner, packet->family);
+	outer->ttl = FRESH_TTL;
+	outer->fragment = 0;
 	outer->may_fragment = v4 && !(inner->frag_off & IPV4_DONT_FRAGMENT);
 	outer->payload_length = packet->bytes;
 	outer->label = tunnel_entropy(address_word(packet->key.source), packet->key.source_port);

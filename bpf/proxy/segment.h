@@ -9,7 +9,6 @@
 #include "hook/tc.h"
 #include "output/valid_checksum.h"
 
-#define TCP_HEADER_MAX 60
 /*
  * The largest IP packet that combines the PROXY header with client data. This is the minimum MTU of IPv6, so it needs
  * no path MTU discovery.

@@ -146,7 +146,7 @@ static __always_inline enum reason select_slot(const struct packet *packet, cons
 		.is_by_client = flags & SERVICE_PERSISTENT,
 	};
 	if (!choice->slice.size) {
-		choice->slice = group_slice(number, packet->family == FAMILY_V4 ? FAMILY_V6 : FAMILY_V4);
+		choice->slice = group_slice(number, other_family(packet->family));
 		return choice->slice.size ? REASON_NO_TARGET_OF_FAMILY : REASON_NO_TARGET;
 	}
 	choice->slot = slot_hash(packet, settings, flags & SERVICE_PERSISTENT) * (__u64)choice->slice.size >> 32;

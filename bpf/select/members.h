@@ -143,7 +143,8 @@ enum serving {
 
 /*
  * Whether the target of an existing flow may still serve this packet. "how" selects the condition. If the listener was
- * removed or has no targets, only SERVES_DATAGRAMS is met, so that UDP flows keep their target.
+ * removed or has no targets, only SERVES_DATAGRAMS is met, so that UDP flows keep their target. If the listener has
+ * changed to :per-datagram, no condition is met, because a busy socket would otherwise keep its target forever.
  */
 __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 {
@@ -156,6 +157,8 @@ __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 	service = listener_find(packet);
 	if (!service || select_slot(packet, service, settings, &choice))
 		return how == SERVES_DATAGRAMS;
+	if (service->flags & SERVICE_PER_DATAGRAM)
+		return false;
 	if (how == SERVES_IF_SELECTED)
 		return nth_slot_target(choice.slice.offset, choice.slice.size, choice.slot) == (int)target;
 	return is_member(choice.slice.offset, choice.slice.size, target, how == SERVES_DATAGRAMS);

@@ -23,7 +23,7 @@
 /* Whether a listener's targets must be chosen by pool_select(), and not by the hash alone. */
 static __always_inline bool is_pooled(const struct service *service, const struct settings *settings)
 {
-	return service->flags & (SERVICE_ROUND_ROBIN | SERVICE_LEAST | SERVICE_STORED) ||
+	return service->flags & (SERVICE_ROUND_ROBIN | SERVICE_LEAST | SERVICE_STORED | SERVICE_PER_DATAGRAM) ||
 	       settings->flags & SETTINGS_LIMIT_CONNECTIONS;
 }
 
@@ -100,6 +100,24 @@ static __always_inline int least_loaded(const struct choice *choice, __u32 prefe
 }
 
 /*
+ * Returns the target of a datagram for a :per-datagram listener, or -1. A socket's datagrams all have the same hash, so
+ * the slot is random unless round robin applies. The fragments of one datagram must reach the same target, so their
+ * slot depends on the IP identification.
+ */
+static __always_inline int datagram_target(const struct packet *packet, const __u64 *turn, struct choice *choice)
+{
+	__u32 random = is_fragment(packet) ? hash_mix(choice->slot, packet->identification) * 0x94d049bb133111ebULL >> 32 :
+					     bpf_get_prandom_u32();
+
+	choice->has_turn = turn && !is_fragment(packet);
+	if (turn && choice->has_turn)
+		choice->slot = READ_ONCE(*turn) % choice->slice.size;
+	else if (!choice->is_by_client)
+		choice->slot = random * (__u64)choice->slice.size >> 32;
+	return slot_target(choice->slice.offset + choice->slot);
+}
+
+/*
  * Returns the index of a new flow's target, or a negated enum reason if there is none. The parameter "index" is the
  * target that persistence has chosen, or -1.
  */
@@ -124,6 +142,10 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	turn = service->flags & SERVICE_ROUND_ROBIN && !choice->is_by_client ?
 		       round_robin_counter(packet, service, choice) :
 		       NULL;
+	if (service->flags & SERVICE_PER_DATAGRAM) {
+		index = datagram_target(packet, turn, choice);
+		return index < 0 ? -REASON_NO_TARGET : index;
+	}
 	if (turn) {
 		choice->slot = READ_ONCE(*turn) % choice->slice.size;
 		choice->has_turn = true;
@@ -154,6 +176,8 @@ __noinline int pool_commit(struct packet *packet, struct service *service, struc
 	turn = choice->has_turn ? round_robin_counter(packet, service, choice) : NULL;
 	if (turn)
 		__sync_fetch_and_add(turn, 1);
+	if (service->flags & SERVICE_PER_DATAGRAM) /* a datagram is no connection, and adds no load */
+		return 0;
 	first = choice->client ? first_choice_of(choice->client) : NULL;
 	if (first)
 		*first = (struct first_choice){ .client = choice->client,

@@ -189,7 +189,7 @@ static __always_inline __u32 mss_to_target(const struct flow *flow, __u32 mss)
 	const struct target_counters *target = counters_of(flow->target);
 
 	if (target && target->hop.interface != HOP_STACK && target->hop.mtu)
-		mss = min_u32(mss, mss_of(target->hop.mtu, flow->family));
+		mss = min_u32(mss, mss_of(target->hop.mtu, target_family(flow)));
 	return mss < MSS_MIN ? MSS_MIN : mss;
 }
 

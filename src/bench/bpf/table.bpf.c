@@ -153,7 +153,7 @@ __noinline int look_once(bool really)
 		return 0;
 	entry = &walk->entry;
 	aim(walk, random_next(&walk->random) & walk->mask);
-	home = flow_home(settings, entry->flow.family, entry->addresses.client, entry->flow.client_port,
+	home = flow_home(settings, 0, entry->flow.family, entry->addresses.client, entry->flow.client_port,
 			 entry->flow.protocol);
 	key.word = word_with(flow_word(&entry->flow), FLOW_ESTABLISHED, 0);
 	key.end = word_at(&entry->flow, offsetof(struct flow, vip));

@@ -37,8 +37,8 @@ final class DataPathArchitectureTest {
     private static final Set<String> ONLY_AT_XDP = Set.of("hook/xdp.h", "fast_path.h", "fast_handshake.h");
     private static final Pattern MAY_NAME_MODES =
             Pattern.compile("mode/.*|sni/.*|proxy/.*|order/.*|weir_hello\\.bpf\\.c");
-    private static final List<String> FIRST_STATES =
-            List.of("FLOW_NONE", "FLOW_SYN_SENT", "FLOW_PICKED_UP", "FLOW_UDP_NEW", "FLOW_SHADOWED");
+    private static final List<String> FIRST_STATES = List.of(
+            "FLOW_NONE", "FLOW_SYN_SENT", "FLOW_PICKED_UP", "FLOW_UDP_NEW", "FLOW_PER_DATAGRAM", "FLOW_SHADOWED");
 
     private static final Pattern INCLUDE = Pattern.compile("#include \"(.+)\"");
     private static final Pattern LEADING_INCLUDE = Pattern.compile("\\A\\s*#ifndef \\w+\\n#define \\w+\\s+" + INCLUDE);

@@ -87,7 +87,7 @@ final class FlowLinks implements AutoCloseable {
 
     private static FlowKind holds(Identity peer) {
         if (peer.holdsDirect()) {
-            return FlowKind.DIRECT;
+            return peer.holdsCrossFamily() ? FlowKind.CROSS_FAMILY : FlowKind.DIRECT;
         }
         return peer.holdsSources() ? FlowKind.TRANSLATED : peer.holdsSplices() ? FlowKind.SPLICED : FlowKind.PLAIN;
     }

@@ -69,7 +69,7 @@ final class ChangesReader {
                         millis(frame),
                         millis(frame),
                         (bits & ChangesWriter.SPLICED) == 0 ? Optional.empty() : Optional.of(splice(frame, listener)),
-                        (bits & ChangesWriter.TRANSLATED) == 0 ? Optional.empty() : Optional.of(source(frame, client)),
+                        (bits & ChangesWriter.TRANSLATED) == 0 ? Optional.empty() : Optional.of(source(frame, target.address())),
                         directReturn(frame, bits),
                         (bits & ChangesWriter.CLOSE_FLAGS) == 0 ? CloseFlags.NONE : closeFlags(frame, listener)));
     }
@@ -92,8 +92,8 @@ final class ChangesReader {
                 (bits & ChangesWriter.TUNNEL) == 0 ? DirectReturn.BY_MAC : DirectReturn.tunnel(frame.getChar()));
     }
 
-    private static TranslatedSource source(ByteBuffer frame, IpAddress client) {
-        Flow.Peer source = new Flow.Peer(address(frame, client.family() == IpAddress.Family.V6), frame.getChar());
+    private static TranslatedSource source(ByteBuffer frame, IpAddress target) {
+        Flow.Peer source = new Flow.Peer(address(frame, target.family() == IpAddress.Family.V6), frame.getChar());
         require(source.port() != 0, "a translated source has no port");
         return new TranslatedSource(source, false);
     }

@@ -24,11 +24,11 @@ final class FlowFrameWriter {
     /** The default frame version. Version 1 is not supported, because it hashed flows differently. */
     static final byte VERSION = 2;
 
-    /**
-     * The version of CHANGES frames that carry FIN or RST flags. Other CHANGES frames use the lowest version that can
-     * encode all their flows, by {@link FlowKind}: 2 for PLAIN, 3 for SPLICED, and so on.
-     */
-    static final int NEWEST_VERSION = 6;
+    /** The lowest version of CHANGES frames that can carry FIN or RST flags. */
+    private static final int CLOSE_FLAGS_VERSION = 6;
+
+    /** The version of CHANGES frames with a {@link FlowKind#CROSS_FAMILY} flow. */
+    static final int NEWEST_VERSION = 7;
 
     static final int HEAD = 14;
     static final int BITMAP = FlowFingerprint.BUCKETS / 8;
@@ -36,9 +36,12 @@ final class FlowFrameWriter {
 
     private FlowFrameWriter() {}
 
-    /** The lowest frame version that can encode this flow. */
+    /** The lowest frame version that can encode this flow: 2 for PLAIN, 3 for SPLICED, and so on. */
     static int versionFor(FlowRecord flow) {
-        return flow.closeFlags().isEmpty() ? VERSION + flow.kind().ordinal() : NEWEST_VERSION;
+        if (flow.crossesFamilies()) {
+            return NEWEST_VERSION;
+        }
+        return flow.closeFlags().isEmpty() ? VERSION + flow.kind().ordinal() : CLOSE_FLAGS_VERSION;
     }
 
     static byte[] write(FlowFrame frame) {

@@ -12,10 +12,12 @@ public enum FlowKind {
     TRANSLATED,
     /** The flow uses direct server return. */
     DIRECT,
+    /** The flow uses source NAT between IPv4 and IPv6. */
+    CROSS_FAMILY,
     /** The flow uses source NAT with an address that cannot move to another host, so it is never replicated. */
     HOST_BOUND;
 
-    public static final FlowKind NEWEST = DIRECT;
+    public static final FlowKind NEWEST = CROSS_FAMILY;
 
     boolean covers(FlowKind other) {
         return compareTo(other) >= 0;

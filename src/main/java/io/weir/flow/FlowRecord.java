@@ -96,12 +96,20 @@ public record FlowRecord(
                 closeFlags);
     }
 
+    /** Whether NAT translates the flow between IPv4 and IPv6. */
+    public boolean crossesFamilies() {
+        return source.isPresent() && target.address().family() != client.address().family();
+    }
+
     FlowKind kind() {
         if (directReturn.isPresent()) {
             return FlowKind.DIRECT;
         }
         if (source.isPresent()) {
-            return source.get().staysWithHost() ? FlowKind.HOST_BOUND : FlowKind.TRANSLATED;
+            if (source.get().staysWithHost()) {
+                return FlowKind.HOST_BOUND;
+            }
+            return crossesFamilies() ? FlowKind.CROSS_FAMILY : FlowKind.TRANSLATED;
         }
         return splice.isPresent() ? FlowKind.SPLICED : FlowKind.PLAIN;
     }

@@ -159,6 +159,16 @@ public record Proxy(
         return directReturn().filter(DirectReturn::isTunnel).isPresent();
     }
 
+    /**
+     * Whether full NAT translates between IPv4 and IPv6. Without {@link ProxyOption#CROSS_FAMILY}, it does if the default
+     * group has no target in the family of one of the VIPs. A host name counts as a target of both families.
+     */
+    public boolean crossesFamilies() {
+        return option(ProxyOption.MODE) == Mode.FULL_NAT
+                && option(ProxyOption.CROSS_FAMILY)
+                        .orElseGet(() -> listen.addresses().stream().anyMatch(vip -> !Rules.mayServe(defaultGroup, vip.family())));
+    }
+
     /** Returns the configured source NAT addresses, sorted. If a family has none, Weir chooses an address itself. */
     public List<IpAddress> sourceAddresses(Settings settings) {
         List<IpAddress> common = translatesSource() ? settings.sourceAddresses() : List.of();

@@ -38,6 +38,15 @@ public final class ProxyOption<T> {
     /** In {@link Mode#NAT}, whether to apply source NAT to clients that are on the same network as the target. */
     public static final ProxyOption<Boolean> HAIRPIN = new ProxyOption<>("hairpin", false);
 
+    /**
+     * In {@link Mode#FULL_NAT}, whether a client whose address family has no target goes to the targets of the other
+     * family. If empty, {@link Proxy#crossesFamilies} decides.
+     */
+    public static final ProxyOption<Optional<Boolean>> CROSS_FAMILY = new ProxyOption<>("crossFamily", Optional.empty());
+
+    /** Whether each UDP datagram selects its own target. It has no effect with {@link #STORED_PERSISTENCE}. */
+    public static final ProxyOption<Boolean> PER_DATAGRAM = new ProxyOption<>("perDatagram", false);
+
     /** The source NAT addresses. Default: {@link Settings#sourceAddresses}. With an empty list, Weir chooses them. */
     public static final ProxyOption<Optional<List<IpAddress>>> SOURCE_ADDRESSES = new ProxyOption<>(
             "sourceAddresses", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSourceAddresses));
@@ -66,6 +75,8 @@ public final class ProxyOption<T> {
     /** Overrides {@link Settings.Timeouts#established}: 1 second to a week, in whole seconds. */
     public static final ProxyOption<Optional<Duration>> CONNECTION_TIMEOUT = new ProxyOption<>(
             "connectionTimeout", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSeconds));
+
+    public static final ProxyOption<OnIdle> ON_IDLE = new ProxyOption<>("onIdle", OnIdle.KEEP);
 
     /** Overrides {@link Settings.Timeouts#udp}: 1 second to a week, in whole seconds. */
     public static final ProxyOption<Optional<Duration>> UDP_TIMEOUT =

@@ -32,6 +32,7 @@ public final class Rules {
     private boolean hasPorts;
 
     private boolean hasTunnel;
+    private boolean crossesFamilies;
 
     private Rules(Consumer<Contradiction> found) {
         this.found = found;
@@ -88,6 +89,7 @@ public final class Rules {
     private static boolean hasSameClients(Proxy one, Proxy other) {
         return one.listen().addresses().equals(other.listen().addresses())
                 && one.hasTunnel() == other.hasTunnel()
+                && one.crossesFamilies() == other.crossesFamilies()
                 && one.listen().hasPorts() == other.listen().hasPorts();
     }
 
@@ -98,6 +100,7 @@ public final class Rules {
     private void parts(int number, Proxy proxy, Optional<Proxy> known) {
         hasPorts = proxy.listen().hasPorts();
         hasTunnel = proxy.hasTunnel();
+        crossesFamilies = proxy.crossesFamilies();
         if (known.filter(last -> last.defaultGroup() == proxy.defaultGroup()).isEmpty()) {
             group(
                     number,
@@ -226,17 +229,15 @@ public final class Rules {
             checkListenerPort(proxy, group, found);
         }
         clients.stream()
-                .filter(family -> (!hasTunnel || clients.size() > 1)
-                        && targets.stream().noneMatch(target -> mayServe(target, family)))
+                .filter(family -> !crossesFamilies && (!hasTunnel || clients.size() > 1) && !mayServe(group, family))
                 .forEach(family -> found.accept(new Contradiction.FamilyUnserved(proxy, place, family)));
     }
 
-    /** Whether a target can serve this address family. True for any host name, which can resolve to either family. */
-    private static boolean mayServe(Target target, Family clients) {
-        return switch (target.destination()) {
-            case Destination.Fixed fixed -> fixed.endpoint().address().family() == clients;
-            case Destination.Named named -> true;
-        };
+    /** Whether a group has a target of this address family. A host name can resolve to either family. */
+    static boolean mayServe(Group group, Family clients) {
+        return group.targets().stream()
+                .anyMatch(target -> !(target.destination() instanceof Destination.Fixed(Endpoint endpoint))
+                        || endpoint.address().family() == clients);
     }
 
     /** Returns the sum of the weights if it should be 100 but is not. Small groups' weights are percentages. */

@@ -37,9 +37,15 @@ public record RawEvent(
     /**
      * @param duration the time from establishment to the last packet
      * @param idle the time from the last packet until the data path wrote the event
+     * @param isDeleted whether this node has ended the connection, at a request or because of {@code :on-idle :reset}
      */
-    public record End(Duration duration, Duration idle, Flow.Totals totals, FlowEvent.Ending ending)
-            implements Change {}
+    public record End(Duration duration, Duration idle, Flow.Totals totals, FlowEvent.Ending ending, boolean isDeleted)
+            implements Change {
+
+        public End(Duration duration, Duration idle, Flow.Totals totals, FlowEvent.Ending ending) {
+            this(duration, idle, totals, ending, ending == FlowEvent.Ending.DELETED);
+        }
+    }
 
     /**
      * The data path has forwarded a FIN or an RST. This event is sent only if the node replicates its flows.
@@ -53,7 +59,7 @@ public record RawEvent(
     /**
      * The data path asks the node to send TCP probes to the connection's client and target.
      *
-     * @param isDeleted whether an operator has deleted the connection, so that client and target must be reset
+     * @param isDeleted whether this node has ended the connection, so that client and target must be reset
      */
     public record ProbeDue(boolean isDeleted) implements Change {}
 }

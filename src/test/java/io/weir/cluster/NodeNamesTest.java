@@ -34,6 +34,7 @@ class NodeNamesTest {
                 true,
                 Identity.Standing.UNKNOWN,
                 true,
+                true,
                 true));
     }
 

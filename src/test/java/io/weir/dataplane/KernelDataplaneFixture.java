@@ -101,6 +101,6 @@ abstract class KernelDataplaneFixture {
 
     /** Returns the options of a proxy without source NAT, tunnel, retries or access list. */
     static ServiceOptions serviceOptions(Set<ServiceOptions.Flag> flags, Duration helloTimeout) {
-        return new ServiceOptions(flags, helloTimeout, List.of(), 0, 0, AccessList.NONE, ProxyOptions.NONE);
+        return new ServiceOptions(flags, helloTimeout, List.of(), List.of(), 0, 0, AccessList.NONE, ProxyOptions.NONE);
     }
 }

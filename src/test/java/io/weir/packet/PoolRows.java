@@ -72,7 +72,7 @@ final class PoolRows {
                             opens(story, 6, TARGET);
                         }),
                 Row.of("a proxy's own timeout for UDP ends a flow that was not answered", story -> {
-                    pool(story, TURNS.withOptions(new ProxyOptions(0, 5, 0, 0, 0, 0)), TARGET, OTHER_TARGET);
+                    pool(story, TURNS.withOptions(new ProxyOptions(0, 5, 0, 0, 0, 0, false)), TARGET, OTHER_TARGET);
                     Packet datagram = story.udp(CLIENT, VIP);
                     story.asks(datagram);
 

@@ -58,7 +58,7 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
                 retries,
                 access,
                 limits,
-                new ProxyOptions(0, 0, 7, STORED_SECONDS, prefixV4, prefixV6));
+                new ProxyOptions(0, 0, 7, STORED_SECONDS, prefixV4, prefixV6, false));
     }
 
     /** Fills the group's target table by repeating these targets in the given order. */

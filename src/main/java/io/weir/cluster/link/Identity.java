@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 
 /**
  * A node's identity, sent encrypted when two nodes connect. Later versions may append fields, so trailing bytes are
- * ignored. The boolean fields are sent as bits of a capability byte, and all 8 bits are in use. The first version of
- * the format has no capability byte.
+ * ignored. The boolean fields are sent as bits of a capability byte, which the first version of the format lacks.
+ * All its bits are in use, so a second capability byte ends the identity.
  *
  * @param boot a random id that changes whenever the node's process restarts
  * @param age the time since the node started. It is not a timestamp, because the clocks of hosts differ
@@ -30,6 +30,7 @@ import java.util.regex.Pattern;
  * @param standing the node's readiness at the time of the handshake
  * @param holdsPersistence whether the node can read session persistence entries (bit 6)
  * @param readsCloseFlags whether the node can read the FIN and RST flags of flows (bit 7)
+ * @param holdsCrossFamily whether the node can read flows between IPv4 and IPv6 (bit 0 of the second byte)
  */
 public record Identity(
         NodeId node,
@@ -42,11 +43,12 @@ public record Identity(
         boolean holdsDirect,
         Standing standing,
         boolean holdsPersistence,
-        boolean readsCloseFlags) {
+        boolean readsCloseFlags,
+        boolean holdsCrossFamily) {
 
     /**
      * A node's readiness for a failover. Peers check it before they move VIPs to or from the node. If capability bit 5
-     * is set, the identity ends with {@code owners} and {@code incomplete}, each preceded by its length (1 byte).
+     * is set, the identity has {@code owners} and {@code incomplete} after the name, each preceded by its length (1 byte).
      *
      * @param isOut whether the node is unable to take a VIP (bit 4)
      * @param owners the name hashes of the peers whose connections are replicated on the node
@@ -81,6 +83,7 @@ public record Identity(
     private static final int MARKS = 32;
     private static final int PERSISTENCE = 64;
     private static final int CLOSE_FLAGS = 128;
+    private static final int CROSS_FAMILY = 1; // in the second capability byte
 
     private static final Pattern HOST_NAME = Pattern.compile(Proxy.NAME_PATTERN);
 
@@ -95,7 +98,7 @@ public record Identity(
     /** Creates the identity of a node that supports all features of this version. */
     public Identity(
             NodeId node, UUID boot, PeerAddress address, Duration age, Optional<String> hostName, Standing standing) {
-        this(node, boot, address, age, true, hostName, true, true, standing, true, true);
+        this(node, boot, address, age, true, hostName, true, true, standing, true, true, true);
     }
 
     /** Whether the node supports {@link LinkKind#CONFIG} links. One capability bit covers these and persistence. */
@@ -132,6 +135,9 @@ public record Identity(
             if (standing.hasMarks()) {
                 write(out, standing.owners());
                 write(out, standing.incomplete());
+            }
+            if (holdsCrossFamily) {
+                out.writeByte(CROSS_FAMILY);
             }
         } catch (IOException impossible) {
             throw new UncheckedIOException(impossible);
@@ -175,7 +181,8 @@ public record Identity(
                     new Standing(
                             (abilities & OUT) != 0, hasMarks ? marks(in) : List.of(), hasMarks ? marks(in) : List.of()),
                     (abilities & PERSISTENCE) != 0,
-                    (abilities & CLOSE_FLAGS) != 0);
+                    (abilities & CLOSE_FLAGS) != 0,
+ in.available() > 0 && (in.readUnsignedByte() & CROSS_FAMILY) != 0);
         } catch (IOException | IllegalArgumentException malformed) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.keys;
 
+import io.weir.model.OnIdle;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Structure;
 import io.weir.model.ControlPlane.Algorithm;
@@ -84,6 +85,11 @@ public final class PoolKeys {
                 "how many other targets to try after a refused or unanswered SYN",
                 Kind.whole("retries are", 0, ProxyOption.MAX_RETRIES),
                 ProxyOption.RETRIES);
+        keys.optional(
+                "on-idle",
+                "`:keep` a TCP connection that exceeds `:connection-timeout-sec`, or `:reset` both ends",
+                Kind.oneOf(OnIdle.class),
+                ProxyOption.ON_IDLE);
         keys.optional(
                 "on-unhealthy",
                 "`:keep` or `:reset` the TCP connections of a target that has failed or was removed",

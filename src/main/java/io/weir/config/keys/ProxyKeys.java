@@ -129,20 +129,23 @@ public final class ProxyKeys {
                                 + "(TCP reset, ICMP port unreachable); targets that have failed get none then")
                 .optional(Kind.oneOf(WhenNoTarget.class), WhenNoTarget.DROP, Proxy::whenNoTarget);
         forwarding(keys, options, listen);
+        perDatagram(keys, options, listen, !persistence.equals(Persistence.NONE));
         PoolKeys.read(options);
         keys.close();
         boolean tcp = listen.map(all -> all.protocols().contains(Protocol.TCP)).orElse(true);
         if (!tcp && !byName.isEmpty()) {
             keys.refuse("sni-routes", "this proxy does not listen on TCP, which SNI routes need");
         }
-        return name.flatMap(called -> listen.flatMap(taken -> defaultGroup.map(to -> new Proxy(
+        Optional<Proxy> result = name.flatMap(called -> listen.flatMap(taken -> defaultGroup.map(to -> new Proxy(
                         called, taken, to, bySource, byName, persistence.isComputed(), breaker, whenNoTarget))))
                 .map(options::applied);
+        result.ifPresent(proxy -> checkSourceFamily(keys, proxy));
+        return result;
     }
 
     /** Reads the keys that control how packets reach the targets. */
     private static void forwarding(Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen) {
-        options.optional(
+        Mode mode = options.optional(
                 "mode",
                 "with `:nat` targets see the client's address and must answer through Weir; with `:full-nat` they see one of Weir's; with `:dsr` they have the VIP and answer directly",
                 Kind.oneOf(Mode.class),
@@ -152,7 +155,16 @@ public final class ProxyKeys {
                 "in `:nat`, clients in a target's own network get a source address too",
                 Kind.flag(),
                 ProxyOption.HAIRPIN);
-        Optional<List<IpAddress>> sources = options.maybe(
+        Optional<Boolean> crossFamily = options.maybe(
+                "cross-family",
+                "in `:full-nat`, a client whose address family has no target goes to the targets of the other family",
+                Kind.flag(),
+                "`true` if a VIP's family has no default target, else `false`",
+                ProxyOption.CROSS_FAMILY);
+        if (crossFamily.orElse(false) && mode != Mode.FULL_NAT) {
+            keys.refuse("cross-family", "only full NAT translates between IPv4 and IPv6: write :mode :full-nat");
+        }
+        options.maybe(
                 "source-addresses",
                 "what targets see in place of the client, or as a tunnel's outer source; up to 16 of each family. `:auto`: the VIP where it lies in the target's network, else this host's address on the route to the target",
                 SOURCE_ADDRESSES,
@@ -180,14 +192,32 @@ public final class ProxyKeys {
             keys.refuse(
                     "proxy-protocol", "this proxy does not listen on TCP, and datagrams get no header: leave it out");
         }
-        listen.filter(all -> all.family().isPresent())
-                .flatMap(Listen::address)
-                .filter(vip -> sources.filter(some ->
-                                !some.isEmpty() && some.stream().noneMatch(source -> source.family() == vip.family()))
-                        .isPresent())
-                .ifPresent(vip -> keys.refuse(
+    }
+
+    private static void perDatagram(Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen, boolean isPersistent) {
+        if (!options.optional(
+                "per-datagram", "each UDP datagram chooses a target", Kind.flag(), ProxyOption.PER_DATAGRAM)) {
+            return;
+        }
+        if (listen.filter(all -> !all.protocols().contains(Protocol.UDP)).isPresent()) {
+            keys.refuse("per-datagram", "this proxy does not listen on UDP: add :udp to :protocols, or leave it out");
+        } else if (isPersistent) {
+            keys.refuse("per-datagram", ":session-persistence keeps each client on one target: leave out one of the two");
+        }
+    }
+
+    /** Refuses source addresses that no connection could use, because they all have the other family than the VIPs. */
+    private static void checkSourceFamily(Keys<Proxy> keys, Proxy proxy) {
+        List<IpAddress> sources = proxy.option(ProxyOption.SOURCE_ADDRESSES).orElse(List.of());
+        proxy.listen()
+                .family()
+                .filter(family -> !sources.isEmpty()
+                        && !proxy.crossesFamilies()
+                        && sources.stream().noneMatch(source -> source.family() == family))
+                .ifPresent(_ -> keys.refuse(
                         "source-addresses",
-                        "none of them has the family of the VIP " + vip + ": write one that has, or :auto"));
+                        "none of them has the family of the VIP " + proxy.listen().address().orElseThrow()
+                                + ": write one that has, or :auto"));
     }
 
     private static Kind<List<IpAddress>> sourceAddresses() {

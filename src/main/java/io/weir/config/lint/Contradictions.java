@@ -93,7 +93,7 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
         refuse(
                 place,
                 "none of its targets is " + name(clients) + ", " + whose
-                        + " family; without a tunnel, a client only goes to a target of" + " its own family");
+                        + " family; add one, or write :mode :full-nat and :cross-family true");
     }
 
     private static String sourceRoute(String proxy, int index) {

@@ -1,5 +1,6 @@
 package io.weir.config.lint;
 
+import io.weir.model.OnIdle;
 import io.weir.config.edn.ConfigFinding;
 import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
@@ -224,6 +225,9 @@ public final class IneffectiveSettings {
             warn(
                     Paths.key(path, "announce"),
                     "does nothing without the listener's :address and :bgp {:enabled true} in the settings");
+        }
+        if (proxy.option(ProxyOption.ON_IDLE) == OnIdle.RESET && !proxy.listen().protocols().contains(Protocol.TCP)) {
+            warn(Paths.key(path, "on-idle"), "does nothing without TCP; UDP flows end after :udp-timeout-sec");
         }
         if (proxy.option(ProxyOption.HAIRPIN) && proxy.directReturn().isPresent()) {
             warn(Paths.key(path, "hairpin"), "does nothing in :mode :dsr, where targets answer all clients directly");

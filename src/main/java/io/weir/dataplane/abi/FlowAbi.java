@@ -13,12 +13,14 @@ public final class FlowAbi {
     public static final int FLOW_CLOSED_BY_TARGET = 16;
     public static final int FLOW_PROMOTED = 32;
     public static final int FLOW_REOPENING = 64;
+    public static final int FLOW_TIMED_OUT = 128;
 
     public static final int MODE_NAT = 0;
     public static final int MODE_FULL_NAT = 1;
     public static final int ANSWERED_UNPROVEN = 1;
     public static final int MODE_DSR = 2;
 
+    public static final int MODE_CROSS_FAMILY = 4;
     public static final int MODE_PROXY_V1 = 8;
     public static final int MODE_PROXY_V2 = 16;
     public static final int MODE_NO_TIMESTAMPS = 32;

@@ -33,6 +33,7 @@ public final class PoolAbi {
         public static final Field PERSISTENCE_GROUP = LAYOUT.field("persistence_group");
         public static final Field PERSISTENCE_TIMEOUT_SEC = LAYOUT.field("persistence_timeout_sec");
         public static final Field PERSISTENCE_PREFIX = LAYOUT.field("persistence_prefix");
+        public static final Field RESETS_IDLE = LAYOUT.field("resets_idle");
 
         private ProxyOptions() {}
     }

@@ -43,6 +43,8 @@ public final class ServiceAbi {
         public static final Field OPTIONS = LAYOUT.field("options");
         public static final Field SOURCES = LAYOUT.field("sources");
 
+        public static final Field VIPS = LAYOUT.field("vips");
+
         private Service() {}
     }
 

@@ -83,18 +83,23 @@ public final class StoredFlow {
     }
 
     public Flow.Peer target() {
-        return target(tunnel());
+        return target(getInt(FlowAbi.Flow.MODE), tunnel());
     }
 
     /**
-     * Returns the target's address and port. If the flow has a tunnel, the tunnel determines the address family.
-     *
-     * @param tunnel the result of {@link #tunnel}; 0 for a record from an earlier version, which has no such field
+     * Returns the target's address and port, whose address family depends on the mode and the tunnel. Both arguments are
+     * 0 for a record from an earlier version that has no such fields.
      */
-    public Flow.Peer target(int tunnel) {
-        IpAddress.Family family = tunnel == 0 ? family() : Tunnel.family(tunnel);
+    public Flow.Peer target(int mode, int tunnel) {
+        IpAddress.Family family = tunnel == 0 ? translatedFamily(family(), mode) : Tunnel.family(tunnel);
         return new Flow.Peer(
                 address(family, FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET), getInt(FlowAbi.Flow.PORT));
+    }
+
+    /** Returns the address family of a client's packets after NAT. */
+    public static IpAddress.Family translatedFamily(IpAddress.Family client, int mode) {
+        boolean isV4 = (client == IpAddress.Family.V4) == ((mode & FlowAbi.MODE_CROSS_FAMILY) == 0);
+        return isV4 ? IpAddress.Family.V4 : IpAddress.Family.V6;
     }
 
     private IpAddress address(IpAddress.Family family, Field word, Field whole) {

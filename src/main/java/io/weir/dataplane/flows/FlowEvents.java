@@ -66,10 +66,11 @@ public final class FlowEvents implements EventSource {
 
     private static Optional<TranslatedSource> source(MemorySegment record, IpAddress.Family family) {
         int port = Event.SOURCE_PORT.getInt(record);
+        int mode = Event.MODE.getInt(record);
         return port == 0
                 ? Optional.empty()
                 : Optional.of(StoredFlow.source(
-                        Addresses.read(record, Event.SOURCE, family), port, Event.MODE.getInt(record)));
+                        Addresses.read(record, Event.SOURCE, StoredFlow.translatedFamily(family, mode)), port, mode));
     }
 
     private RawEvent.Change change(MemorySegment record) {
@@ -103,7 +104,8 @@ public final class FlowEvents implements EventSource {
                         Event.BYTES.get(record, FlowAbi.DIRECTION_FORWARD),
                         Event.PACKETS.get(record, FlowAbi.DIRECTION_REPLY),
                         Event.BYTES.get(record, FlowAbi.DIRECTION_REPLY)),
-                ending(Event.FLAGS.getInt(record)));
+                ending(Event.FLAGS.getInt(record)),
+                (Event.FLAGS.getInt(record) & FlowAbi.FLOW_DELETED) != 0);
     }
 
     /**
@@ -116,7 +118,7 @@ public final class FlowEvents implements EventSource {
 
     private static Ending ending(int flags) {
         if ((flags & FlowAbi.FLOW_DELETED) != 0) {
-            return Ending.DELETED;
+            return (flags & FlowAbi.FLOW_TIMED_OUT) != 0 ? Ending.TIMEOUT : Ending.DELETED;
         }
         if ((flags & FlowAbi.FLOW_RESET) != 0) {
             return Ending.RESET;

@@ -53,6 +53,7 @@ final class ProxyTable {
         PoolAbi.ProxyOptions.PERSISTENCE_TIMEOUT_SEC.set(struct, options.persistenceSeconds());
         PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.set(struct, 0, options.prefixV4());
         PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.set(struct, 1, options.prefixV6());
+        PoolAbi.ProxyOptions.RESETS_IDLE.set(struct, options.resetsIdle() ? 1 : 0);
     }
 
     static ProxyOptions read(MemorySegment struct) {
@@ -62,6 +63,7 @@ final class ProxyTable {
                 PoolAbi.ProxyOptions.PERSISTENCE_GROUP.getInt(struct),
                 PoolAbi.ProxyOptions.PERSISTENCE_TIMEOUT_SEC.get(struct),
                 (int) PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.get(struct, 0),
-                (int) PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.get(struct, 1));
+                (int) PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.get(struct, 1),
+ PoolAbi.ProxyOptions.RESETS_IDLE.get(struct) != 0);
     }
 }

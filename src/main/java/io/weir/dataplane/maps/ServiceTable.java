@@ -74,6 +74,9 @@ final class ServiceTable {
                 Service.SOURCES.set(value, half * FAMILY_SOURCES + count, sources.number(source));
                 Service.SOURCE_COUNTS.set(value, half, count + 1);
             }
+            for (IpAddress vip : service.options().vips()) {
+                Service.VIPS.set(value, vip.family().ordinal(), sources.number(vip));
+            }
             if (key.portBits() == 0) {
                 services.update(key(key, arena), value);
             } else {
@@ -106,7 +109,7 @@ final class ServiceTable {
     Set<Integer> sourceNumbers() {
         Set<Integer> numbers = new HashSet<>();
         List.of(services, ranges)
-                .forEach(map -> map.forEach((_, value) -> sourceNumbers(value).forEach(numbers::add)));
+                .forEach(map -> map.forEach((_, value) -> IntStream.concat(sourceNumbers(value), vipNumbers(value)).forEach(numbers::add)));
         return numbers;
     }
 
@@ -114,6 +117,10 @@ final class ServiceTable {
         return IntStream.range(0, 2 * FAMILY_SOURCES)
                 .filter(i -> i % FAMILY_SOURCES < Service.SOURCE_COUNTS.get(value, i / FAMILY_SOURCES))
                 .map(i -> (int) Service.SOURCES.get(value, i));
+    }
+
+    private static IntStream vipNumbers(MemorySegment value) {
+        return IntStream.range(0, Service.VIPS.count()).map(i -> (int) Service.VIPS.get(value, i)).filter(number -> number != 0);
     }
 
     private static Image.Service service(MemorySegment value, IntFunction<IpAddress> addressOf) {
@@ -130,6 +137,7 @@ final class ServiceTable {
                                         .sorted()
                                         .toList()
                                 : List.of(),
+                        vipNumbers(value).mapToObj(addressOf).toList(),
                         Service.GUE_PORT.getInt(value),
                         Service.RETRIES.getInt(value),
                         AccessList.known(AccessLists.read(value, Service.ACCESS_LIST)),

@@ -99,7 +99,7 @@ final class RecordedFlows implements EarlierFlows {
         return new EarlierFlow(
                 stored.client(),
                 stored.vip(),
-                stored.target(translation.tunnel()),
+                stored.target(translation.mode(), translation.tunnel()),
                 stored.protocol(),
                 stored.state(),
                 stored.getInt(FlowAbi.Flow.FLAGS),

@@ -1,5 +1,6 @@
 package io.weir.engine.image;
 
+import io.weir.model.OnIdle;
 import io.weir.model.ControlPlane.Algorithm;
 import io.weir.model.DirectReturn;
 import io.weir.model.IpAddress;
@@ -25,12 +26,14 @@ import java.util.stream.Stream;
  *
  * @param helloTimeout how long to wait for a client's TLS hello; zero if the listener does not read one
  * @param sources the configured source NAT addresses, sorted
+ * @param vips with {@link Flag#CROSS_FAMILY}, the first VIP of each address family, sorted; otherwise empty
  * @param guePort the UDP port for Generic UDP Encapsulation (GUE), or 0 without GUE
  */
 public record ServiceOptions(
         Set<Flag> flags,
         Duration helloTimeout,
         List<IpAddress> sources,
+        List<IpAddress> vips,
         int guePort,
         int retries,
         AccessList access,
@@ -64,7 +67,9 @@ public record ServiceOptions(
         ROUND_ROBIN,
         LEAST,
         STORED,
-        ACCESS;
+        ACCESS,
+        PER_DATAGRAM,
+        CROSS_FAMILY;
 
         /** Returns the flag's value in {@code enum service_flag}. */
         public int bit() {
@@ -80,6 +85,7 @@ public record ServiceOptions(
     public ServiceOptions {
         flags = Set.copyOf(flags);
         sources = List.copyOf(sources);
+        vips = List.copyOf(vips);
     }
 
     /** Mirrors {@code struct proxy_options}. A timeout of 0 means that the global timeout applies. */
@@ -89,8 +95,9 @@ public record ServiceOptions(
             int persistenceGroup,
             long persistenceSeconds,
             int prefixV4,
-            int prefixV6) {
-        public static final ProxyOptions NONE = new ProxyOptions(0, 0, 0, 0, 0, 0);
+            int prefixV6,
+            boolean resetsIdle) {
+        public static final ProxyOptions NONE = new ProxyOptions(0, 0, 0, 0, 0, 0, false);
 
         static ProxyOptions of(Proxy proxy) {
             long established = proxy.option(ProxyOption.CONNECTION_TIMEOUT)
@@ -98,6 +105,7 @@ public record ServiceOptions(
                     .toSeconds();
             long udp =
                     proxy.option(ProxyOption.UDP_TIMEOUT).orElse(Duration.ZERO).toSeconds();
+            boolean resetsIdle = proxy.option(ProxyOption.ON_IDLE) == OnIdle.RESET;
             return proxy.option(ProxyOption.STORED_PERSISTENCE)
                     .map(stored -> new ProxyOptions(
                             established,
@@ -105,8 +113,9 @@ public record ServiceOptions(
                             stored.groupNumber(proxy.name()),
                             stored.timeout().toSeconds(),
                             stored.prefixV4(),
-                            stored.prefixV6()))
-                    .orElse(new ProxyOptions(established, udp, 0, 0, 0, 0));
+                            stored.prefixV6(),
+ resetsIdle))
+                    .orElse(new ProxyOptions(established, udp, 0, 0, 0, 0, resetsIdle));
         }
     }
 
@@ -120,10 +129,17 @@ public record ServiceOptions(
                 flags,
                 flags.contains(Flag.SNI) ? helloTimeout.truncatedTo(ChronoUnit.MILLIS) : Duration.ZERO,
                 proxy.sourceAddresses(settings),
+                flags.contains(Flag.CROSS_FAMILY) ? firstVipOfEachFamily(proxy) : List.of(),
                 proxy.directReturn().map(DirectReturn::guePort).orElse(0),
                 protocol == Protocol.TCP ? proxy.option(ProxyOption.RETRIES) : 0,
                 AccessList.of(proxy),
                 ProxyOptions.of(proxy));
+    }
+
+    private static List<IpAddress> firstVipOfEachFamily(Proxy proxy) {
+        return Stream.of(IpAddress.Family.values())
+                .flatMap(family -> proxy.listen().addresses().stream().filter(vip -> vip.family() == family).limit(1))
+                .toList();
     }
 
     public boolean has(Flag flag) {
@@ -149,6 +165,11 @@ public record ServiceOptions(
                 applies(Flag.SNI, proxy, protocol, settings)
                         && proxy.option(ProxyOption.WHEN_NO_NAME) == WhenNoName.REJECT;
             case FULL_NAT -> proxy.option(ProxyOption.MODE) == Mode.FULL_NAT;
+            case CROSS_FAMILY -> proxy.crossesFamilies();
+            case PER_DATAGRAM ->
+                protocol == Protocol.UDP
+                        && proxy.option(ProxyOption.PER_DATAGRAM)
+                        && !applies(Flag.STORED, proxy, protocol, settings);
             case DSR -> proxy.directReturn().isPresent();
             case TUNNEL -> proxy.hasTunnel();
             case HAIRPIN -> proxy.option(ProxyOption.MODE) == Mode.NAT && proxy.option(ProxyOption.HAIRPIN);

@@ -117,8 +117,23 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
         }
         return new GroupPlan(
                 List.copyOf(planned),
-                demand(planned, clientFamily, Family.V4, order),
-                demand(planned, clientFamily, Family.V6, order));
+                demand(planned, clientFamily, servingFamily(planned, Family.V4, weighing), order),
+                demand(planned, clientFamily, servingFamily(planned, Family.V6, weighing), order));
+    }
+
+    /**
+     * Returns the family of the targets that serve a family of clients. Health does not matter, so that a client's
+     * packets are translated either always or never.
+     */
+    private static Family servingFamily(List<PlannedTarget> targets, Family clients, WeightInputs weighing) {
+        if (!weighing.crossesFamilies()) {
+            return clients;
+        }
+        List<Family> present = targets.stream()
+                .flatMap(target -> target.endpoint().stream())
+                .map(endpoint -> endpoint.address().family())
+                .toList();
+        return present.isEmpty() || present.contains(clients) ? clients : present.getFirst();
     }
 
     /**

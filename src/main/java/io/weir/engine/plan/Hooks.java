@@ -73,13 +73,13 @@ public final class Hooks {
 
     /**
      * Returns the interfaces on which replies from targets arrive. Loopback is normally left out, because replies from
-     * local targets are translated as they leave the host. The exception is a cluster with source NAT: this node may
-     * take over a peer's flow and its source address, and replies to that address then arrive on loopback.
+     * local targets are translated as they leave the host. But replies to a source NAT address arrive on loopback. A
+     * local target sees such an address if the client has the other family, or if this node takes over a peer's flow.
      */
     private static Collection<String> replyInterfaces(Desired desired, ReplyPaths replies) {
         Set<String> names = new HashSet<>(replies.targets().keySet());
-        if (!desired.settings().control().cluster().sharesFlows()
-                || desired.proxies().stream().noneMatch(Proxy::translatesSource)) {
+        boolean sharesFlows = desired.settings().control().cluster().sharesFlows();
+        if (desired.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
         return names;

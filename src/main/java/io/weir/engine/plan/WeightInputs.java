@@ -12,6 +12,7 @@ import io.weir.policy.Backups;
 record WeightInputs(
         WhenNoTarget whenNoTarget,
         boolean hasTunnel,
+        boolean crossesFamilies,
         Backups backups,
         Algorithm algorithm,
         boolean isWeighted,
@@ -22,6 +23,7 @@ record WeightInputs(
         return new WeightInputs(
                 proxy.whenNoTarget(),
                 proxy.hasTunnel(),
+                proxy.crossesFamilies(),
                 new Backups(proxy.option(ProxyOption.MIN_TARGETS), proxy.option(ProxyOption.USE_BACKUPS)),
                 algorithm,
                 algorithm != Algorithm.LEAST_CONNECTIONS

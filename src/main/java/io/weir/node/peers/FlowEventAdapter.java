@@ -24,12 +24,13 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
                 record(opened.connection(), raw, opened.age(), Duration.ZERO, CloseFlags.NONE)
                         .ifPresent(flow -> listener.opened(flow, raw.nanos()));
             case FlowEvent.Closed closed -> {
-                boolean isDeleted = closed.ending() == FlowEvent.Ending.DELETED && raw.protocol() == Protocol.TCP;
+                RawEvent.End end = (RawEvent.End) raw.what();
+                boolean isDeleted = end.isDeleted() && raw.protocol() == Protocol.TCP;
                 record(
                                 closed.connection(),
                                 raw,
                                 closed.duration(),
-                                Duration.ZERO,
+                                isDeleted ? end.idle() : Duration.ZERO,
                                 isDeleted ? new CloseFlags(CloseFlags.DELETED) : CloseFlags.NONE)
                         .ifPresent(flow -> listener.closed(flow, raw.nanos()));
             }

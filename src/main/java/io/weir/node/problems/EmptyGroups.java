@@ -25,11 +25,18 @@ public final class EmptyGroups {
                 .toList();
     }
 
-    /** Whether a group has no usable target. Ignores targets of an address family for which the proxy has no VIP. */
+    /** Whether a group has no usable target. Ignores targets that no VIP's clients can reach. */
     private static boolean hasNoUsableTarget(ProxyStatus proxy, List<TargetStatus> group) {
         List<IpAddress> vips = proxy.proxy().listen().addresses();
+        boolean isTranslated = proxy.proxy().crossesFamilies()
+                && group.stream()
+                                .flatMap(target -> target.endpoint().stream())
+                                .map(endpoint -> endpoint.address().family())
+                                .distinct()
+                                .count()
+                        == 1;
         return group.stream()
-                .filter(target -> vips.isEmpty()
+                .filter(target -> vips.isEmpty() || isTranslated
                         || target.endpoint().stream()
                                 .allMatch(endpoint -> vips.stream()
                                         .anyMatch(vip -> vip.family()

@@ -282,6 +282,7 @@ final class Explainer {
             case CLIENT -> "by the hash of the client's address";
             case STORED -> "where this client is stored";
             case TURN -> "which is next in the round robin";
+            case DATAGRAM -> "at random for each datagram, so the next one may go to another target";
             case RECORD -> "which the last connection from this port used";
             case LOAD -> "which has the fewest connections for its weight now";
         };

@@ -39,7 +39,8 @@ public record Prediction(
         STORED,
         TURN,
         LOAD,
-        RECORD
+        RECORD,
+        DATAGRAM
     }
 
     public record Hop(IpAddress address, String interfaceName) {}

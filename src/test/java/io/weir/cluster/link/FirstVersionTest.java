@@ -60,18 +60,19 @@ class FirstVersionTest {
                 false,
                 Identity.Standing.UNKNOWN,
                 false,
+                false,
                 false);
     }
 
     @Test
-    void the_capability_byte_is_appended_after_the_fields_of_protocol_version_1() throws IOException {
+    void the_capability_bytes_are_appended_after_the_fields_of_protocol_version_1() throws IOException {
         Identity first = identity("caller", 3);
         Identity present = new Identity(first.node(), first.boot(), first.address(), first.age());
 
         assertThat(present.bytes())
                 .startsWith(first.bytes())
-                .hasSize(first.bytes().length + 1)
-                .endsWith((byte) 0b1100_1101);
+                .hasSize(first.bytes().length + 2)
+                .endsWith((byte) 0b1100_1101, (byte) 1);
         assertThat(Identity.of(present.bytes()).holdsPersistence()).isTrue();
         assertThat(Identity.of(first.bytes()).holdsPersistence()).isFalse();
         assertThat(Identity.of(present.bytes()).readsCloseFlags()).isTrue();
@@ -80,7 +81,7 @@ class FirstVersionTest {
         assertThat(Identity.of(first.bytes()).holdsSplices()).isFalse();
         assertThat(Identity.of(present.bytes()).holdsSources()).isTrue();
         byte[] second = present.bytes();
-        second[second.length - 1] = 1;
+        second[second.length - 2] = 1;
         assertThat(Identity.of(second))
                 .extracting(Identity::holdsSplices, Identity::holdsSources)
                 .containsExactly(true, false);
@@ -103,6 +104,7 @@ class FirstVersionTest {
                 true,
                 true,
                 standing,
+                true,
                 true,
                 true);
 

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * The step of balance() for a :per-datagram listener, on which each UDP datagram selects its own target.
+ *
+ * Direct server return needs no record. The NAT modes must translate the answers, so they keep one record for each pair
+ * of client socket and target, in the state FLOW_PER_DATAGRAM. Such a record is never confirmed. So it can always be
+ * evicted, does not count as a connection, and is not replicated to peers.
+ */
+#ifndef WEIR_OPEN_DATAGRAM_H
+#define WEIR_OPEN_DATAGRAM_H
+
+#include "open_flow.h"
+
+/* Whether a stored record translates as a new one would. A reload or a change of the host's address can outdate it. */
+static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
+{
+	return stored->target == fresh->target && stored->mode == fresh->mode &&
+	       flow_proxy(stored) == flow_proxy(fresh) &&
+	       (!(fresh->mode & MODE_HOST_SOURCE) || stored->source == fresh->source);
+}
+
+/*
+ * Looks for a record that leads from the client's socket to the target in scratch->entry. If there is one, copies it to
+ * scratch->entry and returns true.
+ */
+__noinline bool find_datagram_record(struct scratch *scratch)
+{
+	if (!scratch)
+		return false;
+	entry_locate_by_target(&scratch->entry);
+	entry_scan_tags(&scratch->entry);
+	scratch->shadow = scratch->entry;
+	if (!record_read(&scratch->shadow, DIRECTION_FORWARD, PER_DATAGRAM))
+		return false;
+	if (!is_up_to_date(&scratch->shadow.flow, &scratch->entry.flow)) {
+		record_remove(&scratch->shadow, PER_DATAGRAM);
+		return false;
+	}
+	scratch->entry = scratch->shadow;
+	return true;
+}
+
+/*
+ * Inserts the record of a datagram without source NAT. The socket may have reached the same target through another VIP.
+ * The target's answers do not show which VIP they are for, so the VIP of the latest datagram replaces the other one.
+ */
+static __always_inline enum step insert_datagram_record(struct flow_entry *entry)
+{
+	int id = flow_find(entry, DIRECTION_REPLY, PER_DATAGRAM);
+
+	if (id >= 0) /* both records have the same client and state, and so the same first 8 bytes */
+		remove_duplicate(id, flow_word(&entry->flow));
+	if (record_insert_first(entry))
+		return STEP_TRANSLATE;
+	return record_insert(entry) == INSERT_NO_ROOM ? STEP_REFUSE : STEP_TRANSLATE;
+}
+
+__noinline enum step open_datagram(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	struct flow_entry *entry;
+	enum reason reason;
+	bool needs_record;
+
+	if (!scratch || !settings)
+		return STEP_DEFER;
+	entry = &scratch->entry;
+	reason = assign_target(scratch, settings) ?: flow_begin(context, scratch, settings);
+	if (reason)
+		return refuse(scratch, reason);
+	needs_record = !mode_keeps_addresses(entry->flow.mode) && !find_datagram_record(scratch);
+	if (!route_request(context, scratch, settings))
+		return STEP_DEFER;
+	pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
+
+	/* For the rate limits, each datagram is a new connection. */
+	if (settings->flags & (SETTINGS_LIMIT_SOURCES | SETTINGS_LIMIT_TARGETS) &&
+	    !(scratch->packet.flags & PACKET_LATER_FRAGMENT))
+		reason = limit_check_new(entry, false);
+	if (reason)
+		return refuse(scratch, reason);
+	if (!needs_record)
+		return STEP_TRANSLATE;
+	if (mode_translates_source(&entry->flow))
+		return STEP_TAKE_PORT;
+	scratch->reason = REASON_NO_ROOM;
+	return insert_datagram_record(entry);
+}
+
+#endif

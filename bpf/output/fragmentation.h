@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Fragments an IPv4 packet that exceeds the MTU of its next hop and has no DF flag (RFC 791 section 3.2). This is
+ * needed in full NAT and direct server return, whose packets cannot be left to the kernel's stack.
+ *
+ * The packet is split before it is translated or encapsulated, and each fragment then passes through the pipeline like
+ * a fragment from the network. A BPF program cannot allocate a packet. So the packet is injected at ingress again, with
+ * a mark in skb->cb. There a clone is injected for the next fragment, and the packet itself becomes the current one.
+ */
+#ifndef WEIR_OUTPUT_FRAGMENTATION_H
+#define WEIR_OUTPUT_FRAGMENTATION_H
+
+#include "output/valid_checksum.h"
+
+#define FRAGMENT_UNIT 8 /* the unit of the fragment offset, in bytes */
+#define IPV4_HEADER_MAX 60
+#define ADJUST_ROOM_MAX 0xfff /* the most bytes that bpf_skb_adjust_room() adds in one call */
+#define SPLIT_MARK 0x66726167 /* replaces SENT_MARK_0 in a packet that is being split */
+
+/* Indices in skb->cb, behind the mark. */
+enum splitting {
+	SPLIT_SIZE = 2, /* the payload bytes of each fragment but the last */
+	SPLIT_DONE = 3, /* the payload bytes in earlier fragments */
+	SPLIT_ORIGINAL = 4, /* the original header's field of flags and fragment offset */
+};
+
+static __always_inline bool is_being_split(const hook_context *context)
+{
+	return context->cb[0] == SPLIT_MARK && context->cb[1] == SENT_MARK_1;
+}
+
+/*
+ * Makes the kernel cut a GSO packet of TCP into smaller segments, which then need no fragmentation. No helper sets the
+ * segment size. But adding room lowers that size by the same amount, and removing the room again can leave it so.
+ */
+static __always_inline bool shrink_segments(hook_context *context, const struct packet *packet, __u32 mtu)
+{
+	__u32 headers = packet->transport - packet->network + packet->transport_length;
+	int excess = min_u32(headers + packet->gso_size - mtu, ADJUST_ROOM_MAX);
+
+	return mtu > headers && !bpf_skb_adjust_room(context, excess, BPF_ADJ_ROOM_NET, 0) &&
+	       !bpf_skb_adjust_room(context, -excess, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO);
+}
+
+/* Marks the packet to be split into fragments that fit this MTU. Returns false if the packet must be dropped. */
+static __always_inline bool mark_for_split(hook_context *context, const struct packet *packet, __u32 mtu)
+{
+	struct iphdr *ip = packet_at(context, ETH_HLEN, sizeof(*ip));
+	__u32 header = packet->transport - packet->network;
+
+	/* The first fragment must hold the whole transport header (RFC 1858). */
+	if (!ip || mtu < header + TCP_HEADER_MAX + FRAGMENT_UNIT)
+		return false;
+	context->cb[0] = SPLIT_MARK;
+	context->cb[1] = SENT_MARK_1;
+	context->cb[SPLIT_SIZE] = (min_u32(mtu, ANSWER_LENGTHS) - header) & -FRAGMENT_UNIT;
+	context->cb[SPLIT_DONE] = 0;
+	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
+	/* Generic XDP sees the injected packet too, but not its mark. XDP leaves every fragment to TC. */
+	if (!is_fragment(packet)) {
+		ip->frag_off |= IPV4_MORE_FRAGMENTS;
+		ip->check = checksum_apply(ip->check, IPV4_MORE_FRAGMENTS);
+	}
+	return true;
+}
+
+/* Handles a packet that the pipeline has left with STEP_FRAGMENT. Returns the verdict. */
+__noinline int fragment_packet(hook_context *context, struct scratch *scratch)
+{
+	struct packet *packet;
+	bool crosses;
+	__u32 mtu;
+
+	if (!scratch)
+		return TC_ACT_SHOT;
+	packet = &scratch->packet;
+	mtu = scratch->rewrite.hop.mtu;
+	crosses = scratch->rewrite.mode & MODE_CROSS_FAMILY;
+	if (packet->flags & PACKET_GSO) {
+		if (!shrink_segments(context, packet, mtu))
+			return drop(REASON_TOO_BIG);
+		mark_unsent(context);
+	} else {
+		if (!is_fragment(packet) && !complete_checksum(context, packet, crosses))
+			return drop(REASON_REWRITE_FAILED);
+		/* In IPv6, each fragment needs a fragment header. The MTU for a fragment allows for that already. */
+		if (!mark_for_split(context, packet, mtu - (crosses && !is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0)))
+			return drop(REASON_TOO_BIG);
+	}
+	count_reason(REASON_FRAGMENTED);
+	return bpf_redirect(context->ifindex, BPF_F_INGRESS);
+}
+
+/* Sets the length, the offset and the checksum in a fragment's header. Returns false if the offset is too large. */
+static __always_inline bool fragment_header_write(struct iphdr *ip, __be16 original, __u32 done, __u32 length,
+						  bool is_last)
+{
+	__u32 offset = bpf_ntohs(original & IPV4_FRAGMENT_OFFSET) + done / FRAGMENT_UNIT;
+	__u32 delta = (__u16)~ip->tot_len + (__u16)~ip->frag_off;
+
+	ip->tot_len = bpf_htons(length);
+	ip->frag_off = bpf_htons(offset) | (is_last ? original & IPV4_MORE_FRAGMENTS : IPV4_MORE_FRAGMENTS);
+	ip->check = checksum_apply(ip->check, delta + ip->tot_len + ip->frag_off);
+	return offset <= bpf_ntohs(IPV4_FRAGMENT_OFFSET);
+}
+
+/*
+ * Replaces a packet that is being split with its next fragment, and injects a clone for the fragments after that one.
+ * Returns false if the packet must be dropped.
+ */
+__noinline bool cut_next_fragment(hook_context *context)
+{
+	const struct iphdr *ip = packet_at(context, ETH_HLEN, sizeof(*ip));
+	const __u32 done = context->cb[SPLIT_DONE];
+	struct answer *answer = answer_find();
+	__u32 header, left, length;
+
+	if (!ip || !answer)
+		return false;
+	header = ip->ihl * 4;
+	left = bpf_ntohs(ip->tot_len) - header - done;
+	length = min_u32(left, context->cb[SPLIT_SIZE]);
+	context->cb[SPLIT_DONE] = done + length;
+	if (!length || (length < left && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS)))
+		return false;
+	mark_unsent(context);
+	return !bpf_skb_load_bytes(context, ETH_HLEN, answer->packet, at_most(header - 1, IPV4_HEADER_MAX - 1) + 1) &&
+	       !bpf_skb_load_bytes(context, ETH_HLEN + header + done, answer->packet + at_most(header, IPV4_HEADER_MAX),
+				   at_most(length - 1, ANSWER_LENGTHS - 1) + 1) &&
+	       fragment_header_write((struct iphdr *)answer->packet, context->cb[SPLIT_ORIGINAL], done, header + length,
+				     length == left) &&
+	       answer_store(context, header + length);
+}
+
+#endif

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Translates a TCP or UDP packet between IPv4 and IPv6 (RFC 7915). output/cross_family_icmp.h translates ICMP errors.
+ *
+ * The MSS option needs no change. Each endpoint announces what fits behind its own IP header, and sends no more than
+ * the smaller of the two values.
+ */
+#ifndef WEIR_PACKET_CROSS_FAMILY_H
+#define WEIR_PACKET_CROSS_FAMILY_H
+
+#include "packet/ip_header.h"
+
+#define IP_HEADER_DIFFERENCE ((int)(sizeof(struct ipv6hdr) - sizeof(struct iphdr)))
+#define IPV4_PAYLOAD_MAX (0xffff - sizeof(struct iphdr))
+
+/*
+ * Returns how large a packet may be before its translation, so that it fits a link with this MTU afterwards. IPv6
+ * routers do not fragment, and the sender of an IPv4 packet without DF expects no ICMP error. Such a packet must
+ * therefore fit every IPv6 path (RFC 7915 section 4).
+ */
+static __always_inline __u16 mtu_before_translation(const struct packet *packet, __u32 mtu)
+{
+	if (packet->family == FAMILY_V6)
+		return min_u32(mtu + IP_HEADER_DIFFERENCE, 0xffff);
+	if (!(packet->flags & PACKET_DONT_FRAGMENT))
+		mtu = min_u32(mtu, IPV6_MINIMUM_MTU);
+	return mtu - IP_HEADER_DIFFERENCE - (is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0);
+}
+
+/* Whether the packet is an IPv4 datagram, or its first fragment, without a UDP checksum. */
+static __always_inline bool lacks_udp_checksum(hook_context *context, const struct packet *packet)
+{
+	const struct udphdr *udp;
+
+	if (packet->family != FAMILY_V4 || !is_udp(packet) || packet->flags & PACKET_LATER_FRAGMENT)
+		return false;
+	udp = packet_at(context, at_most(packet->transport, HEADERS_MAX), sizeof(*udp));
+	return udp && !udp->check;
+}
+
+/*
+ * Rewrites the ports and the TCP or UDP checksum. The pseudo headers of both families have the same sum, apart from the
+ * addresses.
+ */
+static __always_inline bool translate_transport(hook_context *context, const struct packet *packet,
+						const struct rewrite *rewrite, __u32 mode_delta)
+{
+	if (packet->flags & PACKET_LATER_FRAGMENT)
+		return true;
+	if (!rewrite_ports(context, packet->transport, &rewrite->source, &rewrite->destination) ||
+	    !hook_fix_checksum(context, packet, rewrite_address_delta(rewrite), rewrite_port_delta(rewrite) + mode_delta))
+		return false;
+	/* hook_fix_checksum() assumes that the IPv6 addresses were rewritten in place, which does not happen here. */
+	if (packet->family == FAMILY_V6)
+		hook_update_checksum(context, (__u16)~checksum_fold(rewrite_address_delta(rewrite)));
+	return true;
+}
+
+/* Fills in the fragmentation fields of an IPv4 header from an IPv6 packet (RFC 7915 sections 5.1 and 5.1.1). */
+static __always_inline bool fragment_fields_from_ipv6(hook_context *context, const struct packet *packet,
+						      struct ip_fields *fields)
+{
+	const struct ipv6_fragment *header;
+
+	if (!is_fragment(packet)) {
+		/* An IPv6 sender never lowers its path MTU below 1,280, so IPv4 routers must fragment smaller packets. */
+		fields->may_fragment = !exceeds_mtu(packet, IPV6_MINIMUM_MTU);
+		fields->identification = fields->may_fragment ? bpf_get_prandom_u32() : 0;
+		return true;
+	}
+	/* The fragment header must be the last one. Removing a header behind it would shift the other fragments' data. */
+	header = packet_at(context, at_most(packet->transport - sizeof(*header), HEADERS_MAX), sizeof(*header));
+	if (!header || header->identification != packet->identification)
+		return false;
+	fields->may_fragment = true;
+	fields->identification = header->identification >> 16;
+	fields->fragment = bpf_htons(bpf_ntohs(header->offset) >> 3) |
+			   (header->offset & IPV6_MORE_FRAGMENTS ? IPV4_MORE_FRAGMENTS : 0);
+	return true;
+}
+
+/* Writes the IPv6 fragment header for an IPv4 fragment. "fragment" is that fragment's field of flags and offset. */
+static __always_inline bool fragment_header_append(hook_context *context, const struct packet *packet, __be16 fragment)
+{
+	struct ipv6_fragment *header = packet_at(context, ETH_HLEN + sizeof(struct ipv6hdr), sizeof(*header));
+
+	if (!header)
+		return false;
+	*header = (struct ipv6_fragment){
+		.next = packet->key.protocol,
+		.offset = bpf_htons(bpf_ntohs(fragment) << 3) | (fragment & IPV4_MORE_FRAGMENTS ? IPV6_MORE_FRAGMENTS : 0),
+		.identification = packet->identification << 16,
+	};
+	hook_update_checksum(context, checksum_fold((__u64) * (const __u32 *)header + header->identification));
+	return true;
+}
+
+/*
+ * The counterpart of rewrite_packet() for a packet that changes its address family. The frame must have no VLAN tag.
+ * IPv4 options and IPv6 extension headers are removed. *packet still describes the old headers afterwards.
+ */
+static __always_inline bool rewrite_to_other_family(hook_context *context, const struct packet *packet,
+						    const struct rewrite *rewrite, const struct hop *hop,
+						    __u32 mode_delta)
+{
+	const struct iphdr *ip = packet_at(context, ETH_HLEN, sizeof(*ip));
+	const bool adds_fragment_header = packet->family == FAMILY_V4 && is_fragment(packet);
+	const __u32 extension_bytes = adds_fragment_header ? sizeof(struct ipv6_fragment) : 0;
+	struct ip_fields fields = {
+		.payload_length = ETH_HLEN + packet->bytes - packet->transport + extension_bytes,
+		.protocol = adds_fragment_header ? IPPROTO_FRAGMENT : packet->key.protocol,
+		.ttl = packet->ttl - !!hop,
+	};
+
+	if (!ip)
+		return false;
+	fields.traffic_class = traffic_class_of(ip, packet->family);
+	if (packet->family == FAMILY_V4)
+		fields.fragment = ip->frag_off;
+	else if (!fragment_fields_from_ipv6(context, packet, &fields))
+		return false;
+	return translate_transport(context, packet, rewrite, mode_delta) &&
+	       hook_replace_ip_header(context, packet, extension_bytes) &&
+	       ip_write(context, other_family(packet->family), &fields, rewrite->source.address,
+			rewrite->destination.address) &&
+	       (!adds_fragment_header || fragment_header_append(context, packet, fields.fragment)) &&
+	       (!hop || rewrite_macs(context, hop));
+}
+
+#endif
