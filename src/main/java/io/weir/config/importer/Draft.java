@@ -57,7 +57,7 @@ final class Draft {
             Function<ImportedListener, Routing> routings,
             Map<String, String> options,
             Map<Path, Set<Cidr>> lists) {
-        record Alike(Routing routing, String device, boolean isOnAll, boolean isLoopback) {}
+        record Alike(Routing routing, String device, Set<Object> wildcards, boolean isLoopback) {}
         Map<Alike, List<ImportedListener>> groups = new LinkedHashMap<>();
         for (ImportedListener listener : listeners) {
             remarks.read(listener.origin(), () -> {
@@ -66,11 +66,11 @@ final class Draft {
                     throw new Unsupported(
                             "no imported rule sends this service's clients to a server, so it is left out; see the other remarks, or remove it");
                 }
-                requireFamily(listener, routing);
+                requireFamily(listener, routing, options);
                 Alike alike = new Alike(
                         routing,
                         listener.device(),
-                        listener.address().isUnspecified(),
+                        wildcards(listener, listeners),
                         listener.address().isLoopback());
                 groups.computeIfAbsent(alike, _ -> new ArrayList<>()).add(listener);
             });
@@ -80,37 +80,52 @@ final class Draft {
                         new Service(origin, Forms.unique(name, serviceNames), some, alike.routing(), options, lists))));
     }
 
-    private void requireFamily(ImportedListener listener, Routing routing) {
+    /**
+     * Returns the wildcard addresses on which the program has the ports of a wildcard listener; empty for any other
+     * listener. A proxy serves the same address families on all its ports, so ports that differ need separate proxies.
+     */
+    private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
+        return !listener.address().isUnspecified()
+                ? Set.of()
+                : all.stream()
+                        .filter(other -> other.address().isUnspecified()
+                                && other.ports().equals(listener.ports())
+                                && other.protocol() == listener.protocol()
+                                && other.device().equals(listener.device()))
+                        .map(ImportedListener::address)
+                        .collect(Collectors.toSet());
+    }
+
+    /** Reports the servers that a listener's clients cannot reach because of their address family. */
+    private void requireFamily(ImportedListener listener, Routing routing, Map<String, String> options) {
         IpAddress.Family family = listener.address().family();
         String clients = family == IpAddress.Family.V6 ? "IPv6" : "IPv4";
-        if (routing.pools().stream()
-                .noneMatch(pool -> pool.options.containsKey("encapsulation")
-                        || pool.servers.stream().anyMatch(server -> server.mayServe(family)))) {
-            throw new Unsupported("Weir sends " + clients + " clients only to " + clients
+        boolean translates = routing.pools().stream()
+                .allMatch(pool -> ":full-nat".equals(options.getOrDefault("mode", pool.options.get("mode"))));
+        List<Pool> pools = routing.pools().stream()
+                .filter(pool -> !pool.options.containsKey("encapsulation"))
+                .filter(pool -> !translates || pool.mayServe(family))
+                .toList();
+        if (pools.size() == routing.pools().size() && pools.stream().noneMatch(pool -> pool.mayServe(family))) {
+            throw new Unsupported("in this mode Weir sends " + clients + " clients only to " + clients
                     + " servers, and there is none; name the servers' " + clients
                     + " addresses too, or remove this listener");
         }
-        if (routing.pools().stream()
-                .anyMatch(pool -> !pool.options.containsKey("encapsulation")
-                        && pool.servers.stream().anyMatch(server -> !server.mayServe(family)))) {
+        List<Server> servers =
+                pools.stream().flatMap(pool -> pool.servers.stream()).toList();
+        if (!servers.stream().allMatch(server -> server.mayServe(family))) {
             remarks.differs(
                     listener.origin(),
                     Effect.clientsOf(family),
-                    "Weir sends " + clients + " clients only to " + clients
-                            + " servers, so the other servers get none of these clients; name their " + clients
+                    "Weir sends " + clients + " clients only to " + clients + " servers"
+                            + (translates ? " if there are any" : "")
+                            + ", so the other servers get none of these clients; name their " + clients
                             + " addresses too");
-        }
-        List<Server> serving = routing.pools().stream()
-                .flatMap(pool -> pool.servers.stream())
-                .filter(server -> server.mayServe(family))
-                .toList();
-        if (family == IpAddress.Family.V6
-                && !serving.isEmpty()
-                && serving.stream().allMatch(Server::isNamed)) {
+        } else if (!translates && family == IpAddress.Family.V6 && servers.stream().anyMatch(Server::isNamed)) {
             remarks.differs(
                     listener.origin(),
                     Effect.IPV6_CLIENTS,
-                    "IPv6 clients are served only if the servers' names have IPv6 addresses; check this before you switch");
+                    "IPv6 clients reach only servers whose names have IPv6 addresses; check this before you switch");
         }
     }
 
@@ -190,6 +205,18 @@ final class Draft {
         settings.put("recovery-step-sec", String.valueOf(Math.min(millis / 3000, 3600)));
         remarks.differs(
                 origin, "in Weir a slow start has three steps and applies to all proxies; see :recovery-step-sec");
+    }
+
+    /**
+     * Returns the keys that end a TCP connection after this idle time. A time beyond Weir's limit ends no connection,
+     * because the connection would end too early.
+     */
+    static Map<String, String> idleTimeout(long millis) {
+        Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));
+        if (millis <= ProxyOption.MAX_TIMEOUT_SECONDS * 1000L) {
+            keys.put("on-idle", ":reset");
+        }
+        return keys;
     }
 
     /** Converts a timeout to seconds, clamped to Weir's limits. */

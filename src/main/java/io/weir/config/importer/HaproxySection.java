@@ -6,6 +6,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import io.weir.model.ProxyOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,6 +34,7 @@ final class HaproxySection {
             | redirect | unique-id-header | monitor(-uri|-net)? | (force|ignore)-persist | use-fcgi-app | retry-on
             | forwardfor | forwarded | originalto | checkcache | http_proxy""");
     private static final Pattern LOCAL_SOCKET = Pattern.compile("(/|(unix|uxst|uxdg|abnsz?|fd|sockpair)@).*");
+    private static final long NEVER = Long.MAX_VALUE;
 
     private final Draft draft;
     private final Remarks remarks;
@@ -248,19 +250,15 @@ final class HaproxySection {
         Map<Directive, HaproxySection> backends = new HashMap<>();
         rules.backends().forEach(declared -> backends.put(declared, file.backend(declared)));
         MatchKeys matchKeys = new MatchKeys();
-        long idle = timeouts.getOrDefault("client", 0L);
-        for (HaproxySection part :
-                Stream.concat(Stream.of(this), backends.values().stream()).toList()) {
+        List<HaproxySection> parts =
+                Stream.concat(Stream.of(this), backends.values().stream()).toList();
+        for (HaproxySection part : parts) {
             matchKeys.addAll(part.rules.matchKeys());
             if (part.isHttp && !isHttp) {
                 Optional.ofNullable(part.clientSideLines.get("mode")).ifPresent(line -> part.remark("mode", line));
             }
-            idle = Math.max(
-                    idle, Math.max(part.timeouts.getOrDefault("server", 0L), part.timeouts.getOrDefault("tunnel", 0L)));
         }
-        if (idle > 0) {
-            options.put("connection-timeout-sec", Draft.seconds(idle));
-        }
+        putIdleTimeout(parts);
         rules.inspectDelay()
                 .ifPresent(millis -> options.put(
                         "hello-timeout-ms",
@@ -277,6 +275,42 @@ final class HaproxySection {
                 listener -> Routing.of(listener, matchKeys, all, loss -> remarks.breaks(section, loss)),
                 options,
                 matchKeys.files);
+    }
+
+    /** A proxy has one idle timeout, so it gets the longest one of its backends. */
+    private void putIdleTimeout(List<HaproxySection> parts) {
+        long[] times = parts.stream()
+                .filter(part -> !part.section.keyword().equals("frontend"))
+                .mapToLong(this::idleMillis)
+                .toArray();
+        Arrays.stream(times)
+                .filter(millis -> millis != NEVER)
+                .max()
+                .ifPresent(millis -> options.putAll(Draft.idleTimeout(millis)));
+        if (Arrays.stream(times).anyMatch(millis -> millis == NEVER)) {
+            options.remove("on-idle");
+        }
+    }
+
+    /**
+     * Returns how long HAProxy lets a connection to this backend be idle. In TCP mode, "timeout tunnel" replaces the
+     * timeouts of both sides, of which otherwise the shorter one ends the connection. In HTTP mode, each timeout has
+     * its own phase of a request. Weir does not see the phases, so it must allow the longest timeout.
+     */
+    private long idleMillis(HaproxySection backend) {
+        long client = timeoutOr("client", NEVER);
+        long server = backend.timeoutOr("server", NEVER);
+        if (isHttp || backend.isHttp) {
+            long keepAlive = Math.max(timeoutOr("http-keep-alive", 0), backend.timeoutOr("http-keep-alive", 0));
+            return Math.max(Math.max(client, server), Math.max(backend.timeoutOr("tunnel", 0), keepAlive));
+        }
+        return backend.timeoutOr("tunnel", Math.min(client, server));
+    }
+
+    /** Returns a timeout in milliseconds. To HAProxy, a timeout of 0 is the same as none. */
+    private long timeoutOr(String name, long otherwise) {
+        long millis = timeouts.getOrDefault(name, 0L);
+        return millis > 0 ? millis : otherwise;
     }
 
     private void remark(String keyword, Directive line) {

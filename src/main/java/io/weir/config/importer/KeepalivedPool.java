@@ -111,10 +111,14 @@ final class KeepalivedPool {
                             "Weir has no hysteresis: backups start and stop serving at the same number of servers");
                 }
             }
-            case "ops" ->
-                remarks.differs(
-                        line,
-                        "datagrams from one address and port keep their server until :udp-timeout-sec has passed");
+            case "ops" -> {
+                // These schedulers hash the client, so they send all datagrams of a socket to one server anyway.
+                if (last("lb_algo|lvs_sched")
+                        .filter(scheduler -> Patterns.matches(scheduler.wordOr(1, ""), "sh|mh"))
+                        .isEmpty()) {
+                    pool.options.put("per-datagram", "true");
+                }
+            }
             case "quorum_up", "quorum_down" ->
                 throw new Unsupported(
                         "Weir runs programs when a server changes, not when a quorum does; let :notify or a vrrp_script do this");

@@ -27,6 +27,7 @@ final class NginxServer {
             | proxy_(buffer_size|connect_timeout|next_upstream_timeout|socket_keepalive|half_close|protocol_timeout|session_drop)""");
     private static final Set<String> SWITCHES =
             Remarks.keywords("proxy_protocol proxy_next_upstream proxy_ssl ssl_preread");
+    private static final long DEFAULT_PROXY_TIMEOUT_MS = 600_000;
 
     private final Draft draft;
     private final Remarks remarks;
@@ -94,6 +95,8 @@ final class NginxServer {
             case "server_name" -> directive.word(1);
             case "proxy_pass",
                     "proxy_timeout",
+                    "proxy_requests",
+                    "proxy_responses",
                     "proxy_next_upstream_tries",
                     "proxy_bind",
                     "preread_timeout",
@@ -102,10 +105,6 @@ final class NginxServer {
                 remarks.differs(
                         directive,
                         "Weir queries the name servers in /etc/resolv.conf every 30 s; add these resolvers there if they differ");
-            case "proxy_responses", "proxy_requests" ->
-                remarks.differs(
-                        directive,
-                        "datagrams from one address and port keep their server until :udp-timeout-sec has passed");
             case "limit_conn" ->
                 throw new Unsupported(
                         "Weir limits the rate of a client's new connections, not their number; set :rate-limits");
@@ -199,6 +198,7 @@ final class NginxServer {
         boolean isUdp = listeners.stream().allMatch(listener -> listener.protocol() == Protocol.UDP);
         NginxUpstreams.Use use = new NginxUpstreams.Use(
                 isUdp,
+                isPerDatagram(),
                 !isOn("proxy_next_upstream", true)
                         ? 1
                         : value("proxy_next_upstream_tries")
@@ -209,6 +209,30 @@ final class NginxServer {
         rules = connection ->
                 isAllowed(connection) ? upstreams.pool(pass, destination.apply(connection), use) : Optional.empty();
         isRead = true;
+    }
+
+    /**
+     * Whether nginx selects a server for each datagram. It does if a UDP session ends with its first datagram: because
+     * that is the limit, or because no response is expected. Other limits cause a remark.
+     */
+    private boolean isPerDatagram() {
+        if (!listensOn(Protocol.UDP)) {
+            return false;
+        }
+        Optional<Directive> requests = value("proxy_requests").filter(limit -> limit.number(1) > 0);
+        Optional<Directive> limit = requests.or(() -> value("proxy_responses"));
+        if (limit.filter(line -> line.number(1) == (requests.isPresent() ? 1 : 0)).isPresent()) {
+            return true;
+        }
+        limit.ifPresent(
+                line -> remarks.differs(
+                        line,
+                        "datagrams from one address and port keep their server until :udp-timeout-sec has passed; write :per-datagram true if each may go to another server"));
+        return false;
+    }
+
+    private boolean listensOn(Protocol protocol) {
+        return listeners.stream().anyMatch(listener -> listener.protocol() == protocol);
     }
 
     /** This server's listeners, keyed by address, port and protocol. */
@@ -328,9 +352,13 @@ final class NginxServer {
                                 NginxReader.millis(timeout, timeout.word(1)),
                                 ProxyOption.MIN_HELLO_TIMEOUT_MS,
                                 ProxyOption.MAX_HELLO_TIMEOUT_MS))));
-        value("proxy_timeout")
-                .ifPresent(timeout -> listeners.forEach(listener -> options.put(
-                        listener.protocol() == Protocol.UDP ? "udp-timeout-sec" : "connection-timeout-sec",
-                        Draft.seconds(NginxReader.millis(timeout, String.join(" ", timeout.from(1)))))));
+        Optional<Long> idle =
+                value("proxy_timeout").map(timeout -> NginxReader.millis(timeout, String.join(" ", timeout.from(1))));
+        if (listensOn(Protocol.TCP)) {
+            options.putAll(Draft.idleTimeout(idle.orElse(DEFAULT_PROXY_TIMEOUT_MS)));
+        }
+        if (listensOn(Protocol.UDP)) {
+            idle.ifPresent(millis -> options.put("udp-timeout-sec", Draft.seconds(millis)));
+        }
     }
 }

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 final class NginxUpstreams {
 
     /** The settings of a server block that affect its upstream. {@code tries} limits the attempts; 0 means no limit. */
-    record Use(boolean isUdp, int tries, Optional<Directive> healthCheck) {}
+    record Use(boolean isUdp, boolean isPerDatagram, int tries, Optional<Directive> healthCheck) {}
 
     private final Draft draft;
     private final Remarks remarks;
@@ -62,6 +62,10 @@ final class NginxUpstreams {
             } else {
                 used.add(upstream);
                 read(upstream, pool, use);
+            }
+            // A hash of the client sends all datagrams of a socket to one server anyway.
+            if (use.isPerDatagram() && pool.origin.all("hash").findAny().isEmpty()) {
+                pool.options.put("per-datagram", "true");
             }
             return pool;
         }));

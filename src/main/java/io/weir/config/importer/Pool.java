@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import io.weir.model.IpAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,6 +20,11 @@ final class Pool {
 
     Pool(Directive origin) {
         this.origin = origin;
+    }
+
+    /** Whether a server has this address family, or a name that may resolve to it. */
+    boolean mayServe(IpAddress.Family clients) {
+        return servers.stream().anyMatch(server -> server.mayServe(clients));
     }
 
     /** Marks every server except the first as a backup, so that each is used only if all earlier ones have failed. */

@@ -5,6 +5,7 @@ import io.weir.config.importer.Import.Effect;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.PortRange;
+import io.weir.model.Protocol;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -32,6 +33,11 @@ final class ProxyText {
             "session-persistence");
     /** These keys change what the servers receive, so all server pools of a proxy must use the same values. */
     private static final Set<String> MUST_AGREE = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
+
+    /** The keys that apply to only one protocol. An nginx server can become separate proxies for TCP and UDP. */
+    private static final Map<Protocol, Set<String>> OF_PROTOCOL = Map.of(
+            Protocol.TCP, Set.of("connection-timeout-sec", "on-idle"),
+            Protocol.UDP, Set.of("udp-timeout-sec", "per-datagram"));
 
     private static final String INDENT = "\n   ";
 
@@ -63,12 +69,17 @@ final class ProxyText {
             keys.put("local-clients", "true");
         }
         keys.put("listen", listen());
+        boolean crossesFamilies = mode.equals(":full-nat") && needsOtherFamily();
+        if (crossesFamilies) {
+            keys.put("mode", mode);
+            keys.put("cross-family", "true");
+        }
         keys.putAll(options);
         if (mode.equals(":full-nat")) {
             remarkServersOnThisHost();
         }
         clients("allow", routing.allow(), keys);
-        clients("deny", denied(), keys);
+        clients("deny", denied(crossesFamilies), keys);
         if (routing.needsHello()) {
             keys.put("when-no-name", ":reject");
         }
@@ -113,12 +124,27 @@ final class ProxyText {
         return true;
     }
 
+    /** Whether a pool may lack servers in the address family of some clients. Many names have no IPv6 address. */
+    private boolean needsOtherFamily() {
+        return Stream.concat(
+                        service.listeners().stream().map(ImportedListener::address),
+                        routing.bySource().keySet().stream().map(Cidr::address))
+                .map(IpAddress::family)
+                .distinct()
+                .anyMatch(family -> pools.stream()
+                        .anyMatch(pool -> pool.servers.stream()
+                                .noneMatch(server -> server.mayServe(family)
+                                        && (family == IpAddress.Family.V4 || !server.isNamed()))));
+    }
+
     private void remarkServersOnThisHost() {
         Set<IpAddress> own =
                 service.listeners().stream().map(ImportedListener::address).collect(Collectors.toSet());
         pools.stream()
                 .flatMap(pool -> pool.servers.stream())
                 .filter(server -> !server.isNamed())
+                // A client of the other address family is hidden behind a source address, as in the original program.
+                .filter(server -> own.stream().anyMatch(address -> server.mayServe(address.family())))
                 .filter(server ->
                         IpAddress.parse(server.host).isLoopback() || own.contains(IpAddress.parse(server.host)))
                 .forEach(
@@ -162,30 +188,32 @@ final class ProxyText {
 
     /**
      * Returns the prefixes for :deny. Weir's {@code :local} address listens on both IPv4 and IPv6. If the original
-     * program listened on only one address family, the other family is added to the list.
+     * program listened on only one address family, and the other family could reach a server, that family is denied.
      */
-    private List<Cidr> denied() {
+    private List<Cidr> denied(boolean crossesFamilies) {
         List<Cidr> denied = routing.deny();
         ImportedListener first = service.listeners().getFirst();
         boolean isV4 = first.address().equals(ImportedListener.ANY_V4);
         Cidr others = new Cidr(isV4 ? ImportedListener.ANY_V6 : ImportedListener.ANY_V4, 0);
         IpAddress.Family family = others.address().family();
-        if (denied.contains(others)
-                || !first.address().isUnspecified()
+        if (!first.address().isUnspecified()
                 || !service.listeners().stream().allMatch(one -> one.address().equals(first.address()))
-                || pools.stream().flatMap(pool -> pool.servers.stream()).noneMatch(server -> server.mayServe(family))) {
+                || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        String text = "Weir also listens on this port on the host's " + (isV4 ? "IPv6" : "IPv4")
-                + " addresses, for servers that have one; name the :address, or add " + others + " to :deny";
-        if (denied.isEmpty()) {
-            remarks.differs(first.origin(), Effect.clientsOf(family), text);
-        } else if (service.files().containsValue(Set.copyOf(denied))) {
-            remarks.breaks(first.origin(), text);
-        } else {
-            return Stream.concat(denied.stream(), Stream.of(others)).toList();
+        // With an :allow list, only its prefixes are served. A prefix that is in both lists is denied.
+        List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
+                .stream()
+                        .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
+                        .toList();
+        if (!unwanted.isEmpty() && !denied.isEmpty() && service.files().containsValue(Set.copyOf(denied))) {
+            remarks.breaks(
+                    first.origin(),
+                    "Weir also serves this port on the host's " + (isV4 ? "IPv6" : "IPv4")
+                            + " addresses; name the :address, or add " + unwanted.getFirst() + " to :deny");
+            return denied;
         }
-        return denied;
+        return Stream.concat(denied.stream(), unwanted.stream()).toList();
     }
 
     /**
@@ -216,6 +244,15 @@ final class ProxyText {
                     "session-persistence",
                     (_, _) -> routing.defaultPool().filter(this::isComputed).isPresent() ? "true" : null);
         }
+        // In the original programs too, persistence keeps all datagrams of a client on one server.
+        if (options.containsKey("session-persistence")) {
+            options.remove("per-datagram");
+        }
+        OF_PROTOCOL.forEach((protocol, keys) -> {
+            if (service.listeners().stream().noneMatch(listener -> listener.protocol() == protocol)) {
+                options.keySet().removeAll(keys);
+            }
+        });
         return options;
     }
 

@@ -4,6 +4,9 @@ package io.weir.config.importer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.weir.model.Protocol;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -50,7 +53,19 @@ class ImportTest {
             H retries 2 => :algorithm :round-robin :when-no-target :reject :health-check {:type :tcp :interval-ms 2000 :timeout-ms 2000 :healthy-threshold 2 :unhealthy-threshold 3}
             H redispatch => :retries 3
             H option redispatch¶no option redispatch¶timeout client 1m => :round-robin :connection-timeout-sec 60
-            H srvtimeout 90000 => :connection-timeout-sec 90
+            H srvtimeout 90000 => :connection-timeout-sec 90 :on-idle :reset
+            H timeout client 1m¶timeout server 1h => :connection-timeout-sec 60 :on-idle :reset
+            H timeout client 1m¶timeout server 0 => :connection-timeout-sec 60 :on-idle :reset
+            H timeout client 1m¶timeout server 1m¶timeout tunnel 1h => :connection-timeout-sec 3600 :on-idle :reset
+            H timeout client 1h¶timeout tunnel 1m => :connection-timeout-sec 60 :on-idle :reset
+            H timeout client 30d => :connection-timeout-sec 604800 :when-no-target
+            H mode http¶timeout client 10s¶timeout server 5m => :connection-timeout-sec 300 :on-idle :reset
+            H mode http¶timeout client 10s => :round-robin :when-no-target
+            - defaults¶timeout server 1h¶frontend f¶bind :1¶default_backend b¶backend b¶timeout server 1m¶server a 10.0.0.1 => :connection-timeout-sec 60 :on-idle :reset
+            - frontend f¶bind :1¶use_backend c if { src 10.1.0.0/16 }¶default_backend b¶backend b¶timeout server 1m¶server a 10.0.0.1¶backend c¶timeout server 2m¶server a 10.0.0.2 => :connection-timeout-sec 120 :on-idle :reset
+            - frontend f¶bind :1¶use_backend c if { src 10.1.0.0/16 }¶default_backend b¶backend b¶timeout server 1m¶server a 10.0.0.1¶backend c¶server a 10.0.0.2 => :connection-timeout-sec 60 :source-routes
+            N proxy_timeout 1h 30m; => :connection-timeout-sec 5400 :on-idle :reset
+            N tcp_nodelay on; => :connection-timeout-sec 600 :on-idle :reset
             H bind 127.0.0.1:90 => :listen {:interfaces ["lo"] :address "127.0.0.1" :port 90
             H bind :81-83,:90 => :ports [80 "81-83" 90]
             H bind ":${PORT}" => :ports [80 5432]
@@ -84,9 +99,9 @@ class ImportTest {
             N listen 80 udp; proxy_timeout 1m; => :protocols [:tcp :udp]
             N allow 10.0.0.0/8; deny 10.1.0.0/16; deny all; => :allow ["10.0.0.0/8"] :default
             - stream{deny 10.0.0.1;server{listen 1;proxy_pass a:1;}} => :deny ["10.0.0.1" "::/0"]
-            - map $server_port $to { 1 a:1; default "b:${server_port}"; } server { listen 1; listen 2; proxy_pass $to; } => :port 2 :protocols [:tcp]} :mode :full-nat :default-target [{:host "b" :port 2 :optional true}]
+            - map $server_port $to { 1 a:1; default "b:${server_port}"; } server { listen 1; listen 2; proxy_pass $to; } => :port 2 :protocols [:tcp]} :mode :full-nat :connection-timeout-sec 600 :on-idle :reset :deny ["::/0"] :default-target [{:host "b" :port 2 :optional true}]
             - map $ssl_preread_server_name $to { ~^a\\.example\\.com$ a:1; default b:1; } server { listen 1; ssl_preread on; proxy_pass $to; } => {:sni-hostname "a.example.com" :targets [{:host "a" :port 1 :optional true}]}
-            - map $ssl_preread_server_name $to { a.example.com a:1; default b:1; } server { listen 1; proxy_pass $to; } => :full-nat :default-target [{:host "b" :port 1 :optional true}]
+            - map $ssl_preread_server_name $to { a.example.com a:1; default b:1; } server { listen 1; proxy_pass $to; } => :deny ["::/0"] :default-target [{:host "b" :port 1 :optional true}]
             - ssl_preread on; server { listen 1; server_name a.example.com; proxy_pass a:1; } server { listen 1 default_server; proxy_pass b:1; } => :sni-routes [{:sni-hostname "a.example.com" :targets ["a:1"]}] :default-target ["b:1"]
             - ssl_preread on; server { listen 1; proxy_pass b:1; } server { listen 1; server_name .example.com; proxy_pass a:1; } server { listen 1; server_name c.example.com; proxy_pass c:1; } => {:sni-hostname "*.example.com" :targets ["a:1"]} {:sni-hostname "c.example.com" :targets ["c:1"]}
             K TCP_CHECK {¶} => :mode :nat :algorithm :least-connections :when-no-target :reject :health-check {:type :tcp :interval-ms 60000 :timeout-ms 5000 :healthy-threshold 1 :unhealthy-threshold 2}
@@ -138,7 +153,8 @@ class ImportTest {
     @CsvSource(delimiterString = " => ", quoteCharacter = '`', textBlock = """
             H bind :443 ssl crt a.pem => TLS
             H bind :81 accept-proxy => PROXY header
-            H bind [2001:db8::1]:80 => IPv6 servers
+            H bind [2001:db8::1]:80¶source 0.0.0.0 usesrc clientip => IPv6 servers
+            N listen [::]:81; proxy_bind $remote_addr transparent; => IPv6 servers
             H bind ":$OTHER" => OTHER is not set
             H option forwardfor¶mode http => HTTP
             H monitor-uri /up¶mode http => /ready
@@ -242,15 +258,16 @@ class ImportTest {
             H use-server b if { req.ssl_sni -m reg ^a\\.example\\.com } => names that continue after it
             H option httpchk¶timeout check 90s => waits 60000 ms
             H server c 127.0.0.1:81 => sees the client's address
-            H server c 10.0.0.3:81 maxconn 1 => Idle connections count too
+            H server c 10.0.0.3:81 maxconn 1 => Weir has no queue
             H server c c.example.com:81 init-addr libc,10.0.0.3 => init-addr is not used
             - frontend p¶bind :9¶mode http¶monitor-uri /up¶listen s¶bind :80¶server a 10.0.0.1 => /ready
             V alpha => the service is UDP
             V // web => begin comments with #
-            - listen s¶bind :::80 v6only¶server a app.example.com:80 => also listens on this port on the host's IPv4 addresses
-            - listen s¶bind 192.0.2.80:80¶server a 10.0.0.1¶server b [2001:db8::1]:80 => sends IPv4 clients only to IPv4 servers, so the other servers
+            N listen 53 udp; proxy_requests 2; => write :per-datagram true
+            N listen 53 udp; proxy_responses 1; => write :per-datagram true
+            - listen s¶bind 192.0.2.80:80¶server a 10.0.0.1¶server b [2001:db8::1]:80 => sends IPv4 clients only to IPv4 servers if there are any, so the other servers
             - listen s¶bind 192.0.2.80:80¶server a 192.0.2.80:81 => a server on this host sees the client's address
-            - listen s¶bind :::80¶server a app.example.com:80 => only if the servers' names have IPv6 addresses
+            - listen s¶bind :::80¶source 0.0.0.0 usesrc clientip¶server a app.example.com:80 => only servers whose names have IPv6 addresses
             - frontend f¶bind :1¶default_backend b¶backend b¶mode http¶server a 10.0.0.1 => connections, not requests
             - frontend f¶bind :1¶default_backend b¶backend b¶use_backend b if { hdr(a) b }¶server a 10.0.0.1 => ignores this in a backend
             K TCP_CHECK {¶bindto 10.0.0.9¶} => allow that address on the server
@@ -265,15 +282,82 @@ class ImportTest {
         assertThat(imported.breaks()).as("%s", imported.remarks()).isFalse();
     }
 
-    @Test
-    void a_dual_stack_listener_with_only_ipv4_servers_is_imported_for_ipv4() throws Exception {
-        Import imported = imported("- listen s¶bind :::80¶server a 10.0.0.1");
+    @ParameterizedTest
+    @CsvSource(delimiterString = " => ", quoteCharacter = '`', textBlock = """
+            - listen s¶bind :::80¶server a 10.0.0.1 => :mode :full-nat :cross-family true :default-target
+            - listen s¶bind :::80¶server a app.example.com => :cross-family true :algorithm :round-robin :default-target
+            - listen s¶bind :::80 v6only¶server a 10.0.0.1 => :cross-family true :deny ["0.0.0.0/0"]
+            - listen s¶bind :80¶server a [2001:db8::1]:80 => :cross-family true :deny ["::/0"]
+            - listen s¶bind :80¶server a 10.0.0.1 => :mode :full-nat :default-target
+            - listen s¶bind :80¶server a app.example.com => :mode :full-nat :algorithm :round-robin :deny ["::/0"]
+            - listen s¶bind [2001:db8::80]:80¶server a 10.0.0.1 => :cross-family true :default-target
+            - listen s¶bind [2001:db8::80]:80¶server a 127.0.0.1:81 => :cross-family true :default-target
+            - listen s¶bind :80¶tcp-request connection reject unless { src 10.0.0.0/8 }¶server a [2001:db8::1]:80 => :allow ["10.0.0.0/8"] :default-target
+            - listen s¶bind :80¶tcp-request connection reject unless { src 10.0.0.0/8 2001:db8:c::/48 }¶server a [2001:db8::1]:80 => :deny ["2001:db8:c::/48"]
+            - frontend f¶bind 192.0.2.80:80¶use_backend c if { src 10.1.0.0/16 }¶default_backend b¶backend b¶server a 10.0.0.1¶backend c¶server a [2001:db8::1]:80 => :cross-family true :source-routes
+            - virtual_server 2001:db8::80 80 {¶protocol TCP¶lb_kind FNAT¶real_server 10.0.0.1 80¶} => :mode :full-nat :cross-family true
+            """)
+    void full_nat_serves_exactly_the_address_families_of_the_original_listener(String input, String expected)
+            throws Exception {
+        Import imported = imported(input);
 
-        assertThat(Imports.desired(imported).proxies()).hasSize(1);
+        assertThat(Imports.flat(imported)).contains(expected);
+        assertThat(imported.remarks()).isEmpty();
+    }
+
+    @Test
+    void a_dual_stack_port_does_not_open_the_other_ports_of_its_service_to_ipv6() throws Exception {
+        Import imported = imported("N listen [::]:80; listen 81; listen 80 udp;");
+
+        assertThat(Imports.desired(imported).proxies())
+                .filteredOn(Proxy::crossesFamilies)
+                .singleElement()
+                .satisfies(proxy -> {
+                    assertThat(proxy.listen().portsText()).isEqualTo("80");
+                    assertThat(proxy.listen().protocols()).containsExactly(Protocol.TCP);
+                });
+        assertThat(imported.breaks()).as("%s", imported.remarks()).isFalse();
+    }
+
+    @Test
+    void a_transparent_dual_stack_listener_with_only_ipv4_servers_is_imported_for_ipv4() throws Exception {
+        Import imported = imported("- listen s¶bind :::80¶source 0.0.0.0 usesrc clientip¶server a 10.0.0.1");
+
+        assertThat(Imports.desired(imported).proxies()).singleElement().matches(proxy -> !proxy.crossesFamilies());
         assertThat(imported.remarks()).singleElement().asString().contains("breaks", "IPv6 servers");
-        assertThat(Imports.desired(imported("- listen s¶bind :::80 v6only¶server a 10.0.0.1"))
-                        .proxies())
-                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiterString = " => ", quoteCharacter = '`', textBlock = """
+            V ops => 1
+            V ops¶lb_kind DR¶lb_algo rr => 1
+            V ops¶protocol TCP => 0
+            V ops¶persistence_timeout 60 => 0
+            V ops¶lb_algo mh¶mh-port => 0
+            N listen 53 udp; proxy_requests 1; proxy_responses 1; => 1
+            N listen 53 udp; proxy_responses 0; => 1
+            N listen 53 udp; proxy_requests 0; => 0
+            N proxy_requests 1; => 0
+            - upstream u { hash $remote_addr$remote_port; server a:1; server b:1; } server { listen 1 udp; proxy_requests 1; proxy_pass u; } => 0
+            """)
+    void datagrams_are_balanced_one_by_one_only_where_the_original_does_so(String input, int proxies) throws Exception {
+        Import imported = imported(input);
+
+        assertThat(Imports.desired(imported).proxies())
+                .filteredOn(proxy -> proxy.option(ProxyOption.PER_DATAGRAM))
+                .hasSize(proxies);
+        assertThat(imported.remarks()).noneMatch(line -> line.contains("breaks") || line.contains("keep their server"));
+    }
+
+    @Test
+    void separate_proxies_for_tcp_and_udp_get_only_the_keys_of_their_protocol() throws Exception {
+        Import imported = imported("N listen 53 udp; proxy_requests 1; proxy_timeout 9s;");
+
+        assertThat(Imports.flat(imported))
+                .containsOnlyOnce(":on-idle")
+                .containsOnlyOnce(":connection-timeout-sec")
+                .containsOnlyOnce(":udp-timeout-sec");
+        assertThat(Imports.desired(imported).proxies()).hasSize(2);
     }
 
     @Test
@@ -323,7 +407,7 @@ class ImportTest {
                 imported("- listen one\nbind :80\nserver a 10.0.0.1\nlisten two\nbind :80\nserver a 10.0.0.2");
 
         assertThat(Imports.desired(imported).proxies())
-                .extracting(io.weir.model.Proxy::name)
+                .extracting(Proxy::name)
                 .containsExactly("one");
         assertThat(imported.remarks()).singleElement().asString().contains("in:4: breaks", "listened on twice");
     }
