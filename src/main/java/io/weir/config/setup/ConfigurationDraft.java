@@ -60,7 +60,7 @@ final class ConfigurationDraft {
                             vip,
                             request.protocol().name().toLowerCase(Locale.ROOT),
                             forwarding(request, place, vip),
-                            targets(request, vip.family())));
+                            targets(request, request.backendFamily(vip))));
         }
         return String.join("\n\n  ", proxies);
     }
@@ -77,19 +77,20 @@ final class ConfigurationDraft {
         }
         return local
                 + (isFullNat ? "\n   :mode :full-nat" : "\n   :hairpin true")
+                + (request.backendFamily(vip) == vip.family() ? "" : "\n   :cross-family true")
                 + (request.peering().isPresent() ? "" : sourcesKey("\n   ", sources(request, place, vip)));
     }
 
     private static List<IpAddress> sources(SetupRequest request, InterfacePlacement place, IpAddress vip) {
         List<IpAddress> named = (request.mode() == Mode.FULL_NAT ? request.sources() : request.gateways())
                 .stream()
-                        .filter(source -> source.family() == vip.family() && !source.isLinkLocal())
+                        .filter(source -> source.family() == request.backendFamily(vip) && !source.isLinkLocal())
                         .toList();
         List<IpAddress> usual = request.peering().isPresent()
                 ? place.towardsTargets().stream()
-                        .filter(own -> own.family() == vip.family())
+                        .filter(own -> own.family() == request.backendFamily(vip))
                         .toList()
-                : request.peer().map(_ -> List.of(vip)).orElse(List.of());
+                : request.peer().flatMap(_ -> request.vipForBackends(vip)).stream().toList();
         return named.isEmpty() ? usual : named;
     }
 

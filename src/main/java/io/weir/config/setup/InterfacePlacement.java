@@ -70,7 +70,7 @@ record InterfacePlacement(
                                                 .isPresent()))
                 .collect(Collectors.toSet());
         if (request.isPair() && request.mode() == Mode.FULL_NAT) {
-            clients.forEach((vip, name) -> requireMovingSource(vip, name, request, network));
+            request.vips().forEach(vip -> requireMovingSource(vip, clients, request, network));
         }
         Set<IpAddress> routed = request.vips().stream()
                 .filter(vip -> targets(request, vip.family())
@@ -143,15 +143,16 @@ record InterfacePlacement(
     }
 
     /**
-     * Checks that a VRRP pair has a NAT source address that fails over with the VIP. The VIP itself can be that address
-     * if the backends are on the VIP's interface. Otherwise the request must name a separate floating address.
+     * Checks that a VRRP pair has a NAT source address that fails over with the VIP. A VIP can be that address if the
+     * backends have its family and are on its interface. Otherwise the request must name a separate floating address.
      */
-    private static void requireMovingSource(IpAddress vip, String clients, SetupRequest request, Network network) {
-        targets(request, vip.family())
-                .filter(_ -> request.sources().stream().noneMatch(source -> source.family() == vip.family()))
+    private static void requireMovingSource(IpAddress vip, Map<IpAddress, String> clients, SetupRequest request, Network network) {
+        Family family = request.backendFamily(vip);
+        targets(request, family)
+                .filter(_ -> request.sources().stream().noneMatch(source -> source.family() == family))
                 .filter(target -> !target.zone()
                         .or(() -> network.interfaceTo(target.address()))
-                        .equals(Optional.of(clients)))
+                        .equals(request.vipForBackends(vip).map(clients::get)))
                 .findFirst()
                 .ifPresent(target -> {
                     throw new SetupException(
@@ -218,7 +219,7 @@ record InterfacePlacement(
     }
 
     private static Stream<Family> families(SetupRequest request) {
-        return request.vips().stream().map(IpAddress::family).distinct();
+        return request.vips().stream().map(request::backendFamily).distinct();
     }
 
     /** Finds a VIP's client-facing interface: by subnet if possible, and otherwise by a route lookup. */

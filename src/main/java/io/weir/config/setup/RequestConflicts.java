@@ -113,16 +113,16 @@ final class RequestConflicts {
     }
 
     private static void requireTarget(IpAddress vip, SetupRequest request) {
-        if (request.targets().stream().noneMatch(target -> target.address().family() == vip.family())) {
+        if (request.targets().stream().noneMatch(target -> target.address().family() == request.backendFamily(vip))) {
             throw new SetupException(
                     "clients of " + vip + " need a backend with an " + name(vip.family())
-                            + " address, and none is named",
+                            + " address, and none is named; only --mode full-nat translates between IPv4 and IPv6",
                     Part.TARGETS,
                     Part.VIPS);
         }
     }
 
-    /** @throws SetupException if a backend has no VIP of its address family */
+    /** @throws SetupException if no VIP leads to a backend, because of its address family */
     static void refuseUseless(SetupRequest request) {
         request.targets().forEach(target -> requireVip(target, request));
     }
@@ -144,7 +144,7 @@ final class RequestConflicts {
 
     private static void requireVip(Endpoint target, SetupRequest request) {
         Family family = target.address().family();
-        if (request.vips().stream().noneMatch(vip -> vip.family() == family)) {
+        if (request.vips().stream().noneMatch(vip -> request.backendFamily(vip) == family)) {
             throw new SetupException(
                     "no client would reach the backend " + target.scopedAddress() + ": name an " + name(family)
                             + " address for clients with --vip, or leave the backend out",

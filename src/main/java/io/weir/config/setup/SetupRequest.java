@@ -50,6 +50,22 @@ public record SetupRequest(
         return peer.isPresent() && peering.isEmpty();
     }
 
+    /** Returns the address family of a VIP's backends. In full NAT, it is the other one if the VIP's own has none. */
+    IpAddress.Family backendFamily(IpAddress vip) {
+        List<IpAddress.Family> families =
+                targets.stream().map(target -> target.address().family()).toList();
+        return mode != Mode.FULL_NAT || families.isEmpty() || families.contains(vip.family())
+                ? vip.family()
+                : families.getFirst();
+    }
+
+    /** Returns the first VIP that has the address family of this VIP's backends, preferably this VIP itself. */
+    Optional<IpAddress> vipForBackends(IpAddress vip) {
+        return Stream.concat(Stream.of(vip), vips.stream())
+                .filter(other -> other.family() == backendFamily(vip))
+                .findFirst();
+    }
+
     /** Returns the addresses of all load balancers except this host. */
     public List<IpAddress> peers() {
         return Stream.concat(peer.stream(), peering.stream().flatMap(all -> all.morePeers().stream()))

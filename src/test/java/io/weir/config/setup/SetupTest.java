@@ -105,9 +105,13 @@ class SetupTest {
     }
 
     private static SetupRequest fullNatPair(String target, String... sources) {
+        return fullNatPair(List.of("192.0.2.10"), target, sources);
+    }
+
+    private static SetupRequest fullNatPair(List<String> vips, String target, String... sources) {
         return new SetupRequest(
                 "web",
-                List.of(IpAddress.parse("192.0.2.10")),
+                vips.stream().map(IpAddress::parse).toList(),
                 List.of("443"),
                 Protocol.TCP,
                 List.of(Endpoint.parse(target)),
@@ -143,6 +147,37 @@ class SetupTest {
         Setup setup = Setup.of(fullNatPair("10.0.0.1:8443", "10.0.0.81"), new FirstHost());
         assertThat(setup.configuration()).contains(":source-addresses [\"10.0.0.81\"]");
         assertThat(setup.keepalived().orElseThrow()).contains("10.0.0.81/32 dev eth1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "2001:db8::10, 192.0.2.21:8443, 192.0.2.81, 192.0.2.81/32 dev eth0",
+        "192.0.2.10, [2001:db8:1::1]:8443, 2001:db8:1::81, 2001:db8:1::81/128 dev eth1"
+    })
+    void a_full_nat_pair_with_backends_of_the_other_family_needs_a_source_address_of_that_family(
+            String vip, String target, String source, String moved) throws IOException {
+        assertThatThrownBy(() -> Setup.of(fullNatPair(List.of(vip), target), new FirstHost()))
+                .hasMessageEndingWith("with --source-address");
+        assertThatThrownBy(() -> Setup.of(fullNatPair(List.of(vip), target, vip), new FirstHost()))
+                .hasMessageEndingWith("with --source-address");
+
+        Setup setup = Setup.of(fullNatPair(List.of(vip), target, source), new FirstHost());
+        Desired desired = read(setup);
+        assertThat(desired.proxies().getFirst().crossesFamilies()).isTrue();
+        assertThat(desired.proxies().getFirst().sourceAddresses(desired.settings()))
+                .containsExactly(IpAddress.parse(source));
+        assertThat(setup.keepalived().orElseThrow()).contains(moved, vip + "/");
+    }
+
+    @Test
+    void a_dual_stack_pair_with_ipv4_backends_uses_its_ipv4_VIP_as_source_address_for_all_clients() throws IOException {
+        Desired desired =
+                read(Setup.of(fullNatPair(List.of("2001:db8::10", "192.0.2.10"), "192.0.2.21:8443"), new FirstHost()));
+
+        assertThat(desired.proxies()).extracting(Proxy::crossesFamilies).containsExactly(true, false);
+        assertThat(desired.proxies())
+                .extracting(proxy -> proxy.sourceAddresses(desired.settings()))
+                .containsOnly(List.of(IpAddress.parse("192.0.2.10")));
     }
 
     @Test
