@@ -234,7 +234,7 @@ public final class Rules {
     }
 
     /** Whether a group has a target of this address family. A host name can resolve to either family. */
-    static boolean mayServe(Group group, Family clients) {
+    public static boolean mayServe(Group group, Family clients) {
         return group.targets().stream()
                 .anyMatch(target -> !(target.destination() instanceof Destination.Fixed(Endpoint endpoint))
                         || endpoint.address().family() == clients);

@@ -10,6 +10,7 @@ import io.weir.model.OnUnhealthy;
 import io.weir.model.Plural;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
+import io.weir.model.Rules;
 import io.weir.model.Target;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -64,9 +65,8 @@ public final class Effects {
                 .distinct()
                 .forEach(clients -> {
                     long percent = moved(
-                            changed.listen(),
-                            before.getOrDefault(clients, old.defaultGroup()),
-                            after.getOrDefault(clients, changed.defaultGroup()));
+                            shares(changed.listen(), old, before.getOrDefault(clients, old.defaultGroup())),
+                            shares(changed.listen(), changed, after.getOrDefault(clients, changed.defaultGroup())));
                     if (percent > 0) {
                         parts.add(percent + " % of new connections" + clients + " go elsewhere");
                     }
@@ -82,18 +82,20 @@ public final class Effects {
         return groups;
     }
 
-    private static long moved(Listen listen, Group before, Group after) {
-        Map<Destination, Double> shares = shares(listen, after);
+    private static long moved(Map<Destination, Double> before, Map<Destination, Double> after) {
         return Math.round(100
-                * shares(listen, before).entrySet().stream()
-                        .mapToDouble(old -> Math.max(0, old.getValue() - shares.getOrDefault(old.getKey(), 0.0)))
+                * before.entrySet().stream()
+                        .mapToDouble(old -> Math.max(0, old.getValue() - after.getOrDefault(old.getKey(), 0.0)))
                         .sum());
     }
 
-    private static Map<Destination, Double> shares(Listen listen, Group group) {
+    private static Map<Destination, Double> shares(Listen listen, Proxy proxy, Group group) {
+        boolean isTranslated = proxy.crossesFamilies()
+                && listen.addresses().stream().anyMatch(vip -> !Rules.mayServe(group, vip.family()));
         List<Target> serving = group.targets().stream()
                 .filter(target -> !group.options(target).backup())
                 .filter(target -> listen.addresses().isEmpty()
+                        || isTranslated
                         || !(target.destination() instanceof Destination.Fixed(Endpoint endpoint))
                         || listen.addresses().stream()
                                 .anyMatch(vip ->

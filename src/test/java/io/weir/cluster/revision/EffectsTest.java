@@ -11,9 +11,17 @@ import org.junit.jupiter.api.Test;
 class EffectsTest {
 
     private static Desired web(String targets) {
+        return web("", targets);
+    }
+
+    private static Desired fullNat(String targets) {
+        return web(":mode :full-nat", targets);
+    }
+
+    private static Desired web(String keys, String targets) {
         return ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:address \"192.0.2.80\" :port 80} :default-target [" + targets
-                        + "]}]}",
+                        + "] " + keys + "}]}",
                 "weir.edn");
     }
 
@@ -29,6 +37,16 @@ class EffectsTest {
     void adding_a_target_of_another_address_family_moves_no_connections() {
         assertThat(Effects.between(two, web("\"10.0.0.1:80\" \"10.0.0.2:80\" \"[2001:db8::3]:80\""), Map.of()))
                 .isEmpty();
+    }
+
+    @Test
+    void targets_of_the_other_family_count_while_the_proxy_translates_to_them() {
+        Desired translated = fullNat("\"[2001:db8::1]:80\"");
+
+        assertThat(Effects.between(translated, fullNat("\"[2001:db8::1]:80\" \"[2001:db8::2]:80\""), Map.of()))
+                .containsExactly("web: 50 % of new connections go elsewhere");
+        assertThat(Effects.between(translated, fullNat("\"[2001:db8::1]:80\" \"10.0.0.1:80\""), Map.of()))
+                .containsExactly("web: 100 % of new connections go elsewhere");
     }
 
     @Test
