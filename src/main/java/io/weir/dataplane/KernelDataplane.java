@@ -92,8 +92,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
                 FlowTable.addVips(flows, filter);
             }
         });
-        this.halfOpen = new HalfOpenTargets(flows, counters, System::nanoTime);
         this.commands = new FlowCommands(objects);
+        this.halfOpen = new HalfOpenTargets(flows, counters, loaded.jiffies(), commands::now, System::nanoTime);
         tables.settings().writeReplicates(Sizes.of(settings).shadows() > 0);
         if (Sizes.of(settings).shadows() == 0) {
             ShadowTable.forgetAll(objects, commands, loaded.jiffies());

@@ -2,10 +2,12 @@ package io.weir.dataplane.flows;
 
 import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowState;
+import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.maps.Counters;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.stats.DataPathCounts.Place;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -25,14 +27,22 @@ public final class HalfOpenTargets {
     /** The minimum pause after a scan, as a multiple of the scan's duration. */
     private static final int PAUSE = 10;
 
+    /** How long a drain waits for further answers after the last datagram of a {@code :per-datagram} record. */
+    private static final Duration ANSWER_TIME = Duration.ofSeconds(3);
+
     private final BpfMap table;
+    private final Jiffies jiffies;
+    private final LongSupplier clock;
     private final Counters counters;
     private final LongSupplier nanos;
     private Map<Place, Long> flows = Map.of();
     private long readAt;
     private long lastReadNanos;
 
-    public HalfOpenTargets(BpfMap table, Counters counters, LongSupplier nanos) {
+    /** @param clock the data path's clock, in jiffies */
+    public HalfOpenTargets(BpfMap table, Counters counters, Jiffies jiffies, LongSupplier clock, LongSupplier nanos) {
+        this.jiffies = jiffies;
+        this.clock = clock;
         this.nanos = nanos;
         this.readAt = nanos.getAsLong() - FRESH_NANOS;
         this.table = table;
@@ -69,14 +79,21 @@ public final class HalfOpenTargets {
 
     private Map<Place, Long> read() {
         Map<Place, Long> found = new HashMap<>();
+        long now = clock.getAsLong();
         FlowTable.walkRecords(table, stored -> {
-            if (stored.state().isHalfOpen() && !isUnconfirmedDsrAdoption(stored)) {
+            if (stored.state().isHalfOpen() && !isUnconfirmedDsrAdoption(stored) && !isIdlePerDatagram(stored, now)) {
                 int target = stored.getInt(FlowAbi.Flow.TARGET);
                 found.merge(new Place(stored.proxy(), target), 1L, Long::sum);
             }
             return true;
         });
         return found;
+    }
+
+    /** Such a record stays for the whole UDP timeout, but it leads no datagram to a drained target. */
+    private boolean isIdlePerDatagram(StoredFlow stored, long now) {
+        return stored.state() == FlowState.PER_DATAGRAM
+                && Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now) > jiffies.of(ANSWER_TIME);
     }
 
     /**
