@@ -18,6 +18,7 @@ import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import io.weir.model.Mode;
+import io.weir.model.OnIdle;
 import io.weir.model.OnUnhealthy;
 import io.weir.model.PortRange;
 import io.weir.model.Prefixes;
@@ -79,18 +80,23 @@ final class RandomConfig {
                 ports,
                 vip ? Optional.of(v4()) : Optional.empty(),
                 pick(Set.of(Protocol.TCP), Set.of(Protocol.TCP, Protocol.UDP)));
+        Mode mode = pick(Mode.NAT, Mode.FULL_NAT);
+        boolean isPersistent = random.nextBoolean();
         return new Proxy(
                         "p" + serial + pick(".a", "_b", "-C"),
                         listen,
                         group(),
                         several(0, 3, this::sourceRoute),
                         several(0, 3, this::sniRoute),
-                        random.nextBoolean(),
+                        isPersistent,
                         maybe(this::breaker),
                         pick(WhenNoTarget.values()))
                 .with(ProxyOption.HELLO_TIMEOUT, maybe(() -> Duration.ofMillis(random.nextInt(100, 300_001))))
                 .with(ProxyOption.WHEN_NO_NAME, pick(WhenNoName.values()))
-                .with(ProxyOption.MODE, pick(Mode.NAT, Mode.FULL_NAT))
+                .with(ProxyOption.MODE, mode)
+                .with(ProxyOption.CROSS_FAMILY, maybe(() -> mode == Mode.FULL_NAT && random.nextBoolean()))
+                .with(ProxyOption.PER_DATAGRAM, !isPersistent && listen.protocols().contains(Protocol.UDP) && random.nextBoolean())
+                .with(ProxyOption.ON_IDLE, pick(OnIdle.values()))
                 .with(ProxyOption.ENCAPSULATION, pick(Encapsulation.values()))
                 .with(ProxyOption.GUE_PORT, random.nextInt(1, 65_536))
                 // Allow local clients only with a VIP. Two proxies without VIPs could claim the same loopback port.

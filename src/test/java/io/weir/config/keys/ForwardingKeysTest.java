@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.keys;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.config.Changes;
+import io.weir.config.ConfigException;
+import io.weir.config.ConfigFile;
+import io.weir.config.ConfigText;
+import io.weir.engine.image.ServiceOptions;
+import io.weir.engine.image.ServiceOptions.Flag;
+import io.weir.model.Change;
+import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.model.Protocol;
+import io.weir.model.Settings;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the keys {@code :cross-family}, {@code :per-datagram} and {@code :on-idle}. */
+class ForwardingKeysTest {
+
+    private static final String FULL_NAT = ":mode :full-nat ";
+
+    /** Reads a file with one proxy. The arguments use ' for quotes, and V4 and V6 for a target of that family. */
+    private static ConfigFile file(String listen, String targets, String keys) {
+        return ConfigFile.read(
+                "{:proxies [{:name 'p' :listen {:port 53 %s} :default-target [%s] %s}]}"
+                        .formatted(listen, targets, keys)
+                        .replace("V4", "'10.0.0.1:53'")
+                        .replace("V6", "'[2001:db8:1::1]:53'")
+                        .replace('\'', '"'),
+                "p.edn");
+    }
+
+    private static ServiceOptions options(ConfigFile file, Protocol protocol) {
+        return ServiceOptions.of(file.desired().proxies().getFirst(), protocol, Settings.DEFAULT);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        :address '2001:db8::80'                  | V4 | ``
+        :address '192.0.2.80'                    | V6 | ``
+        :addresses ['192.0.2.80' '2001:db8::80'] | V4 | ``
+        :address '2001:db8::80'                  | V4 | :source-addresses ['10.0.0.81']
+        :address :local                          | V4 | :cross-family true
+        :address '2001:db8::80'  | 'a.example.com:53' | :cross-family true
+        :address '192.0.2.80'                    | V4 | :cross-family true :source-routes [{:source '10.1.0.0/16' :target V6}]
+        :address '192.0.2.80'                    | V4 | :cross-family true :sni-routes [{:sni-hostname 'a.example' :target V6}]
+        """)
+    void full_nat_crosses_families_if_the_key_is_set_or_a_VIP_has_no_default_target_of_its_family(
+            String listen, String targets, String keys) {
+        assertThat(options(file(listen, targets, FULL_NAT + keys), Protocol.TCP).flags())
+                .contains(Flag.CROSS_FAMILY);
+    }
+
+    /** Versions without the key accept all these files, so a client must not reach more targets than it did there. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        ``                                       | V4    | :mode :full-nat
+        :address :local                          | V6    | :mode :full-nat
+        :interfaces ['eth0']                     | V4    | :mode :full-nat :source-addresses ['2001:db8:1::81']
+        :address '192.0.2.80'                    | V4 V6 | :mode :full-nat
+        :addresses ['192.0.2.80' '2001:db8::80'] | V4 V6 | :mode :full-nat
+        :address '2001:db8::80'     | 'a.example.com:53' | :mode :full-nat
+        :address '2001:db8::80'  | V4 'a.example.com:53' | :mode :full-nat
+        :addresses ['192.0.2.80' '2001:db8::80'] | V4 V6 | :mode :full-nat :sni-routes [{:sni-hostname 'a.example' :target V4}]
+        :address :local                          | V4    | :hairpin true
+        :address '2001:db8::80'                  | V4    | :mode :dsr :encapsulation :ipip
+        """)
+    void a_file_that_is_valid_without_translation_does_not_cross_families(String listen, String targets, String keys) {
+        ConfigFile file = file(listen, targets, keys);
+
+        assertThat(options(file, Protocol.TCP).flags()).doesNotContain(Flag.CROSS_FAMILY);
+        assertThat(ConfigText.compact(file.desired())).doesNotContain("cross-family", "per-datagram", "on-idle");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        ``                      | :cross-family true                           | cross-family: only full NAT translates between IPv4 and IPv6: write :mode :full-nat
+        ``                      | :cross-family true :hairpin true             | cross-family: only full NAT translates
+        :address '192.0.2.80'   | :cross-family true :mode :dsr                | cross-family: only full NAT translates
+        :address '2001:db8::80' | ``                                           | default-target: none of its targets is IPv6, the VIP's family; add one, or write :mode :full-nat and :cross-family true
+        :address '2001:db8::80' | :mode :full-nat :cross-family false          | default-target: none of its targets is IPv6
+        :address '192.0.2.80'   | :mode :full-nat :source-routes [{:source '10.1.0.0/16' :target V6}] | source-routes[0]: none of its targets is IPv4
+        :address '192.0.2.80'   | :mode :full-nat :source-addresses ['2001:db8:1::81'] | source-addresses: none of them has the family of the VIP 192.0.2.80
+        :protocols [:tcp]       | :per-datagram true                           | per-datagram: this proxy does not listen on UDP
+        ``                      | :per-datagram true :session-persistence true | per-datagram: :session-persistence keeps each client on one target
+        ``                      | :per-datagram true :session-persistence {:timeout-sec 60} | per-datagram: :session-persistence keeps each client on one target
+        ``                      | :on-idle :close                              | :keep or :reset
+        """)
+    void a_key_that_cannot_work_is_refused_with_its_place_and_a_remedy(String listen, String keys, String message) {
+        assertThatThrownBy(() -> file(listen, "V4", keys))
+                .isInstanceOfSatisfying(
+                        ConfigException.class,
+                        refused -> assertThat(refused.errors()).hasSize(1))
+                .hasMessageContaining(message);
+    }
+
+    @Test
+    void the_data_path_gets_the_first_VIP_of_each_family_as_a_possible_source_address() {
+        ConfigFile file = file(":addresses ['2001:db8::80' '192.0.2.81' '192.0.2.80']", "V4", FULL_NAT);
+
+        assertThat(options(file, Protocol.TCP).vips())
+                .containsExactly(IpAddress.parse("192.0.2.81"), IpAddress.parse("2001:db8::80"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({":nat", ":full-nat", ":dsr"})
+    void per_datagram_applies_to_the_udp_listener_alone_in_every_mode(String mode) {
+        ConfigFile file = file(":address '192.0.2.80'", "V4", ":per-datagram true :mode " + mode);
+
+        assertThat(options(file, Protocol.UDP).flags()).contains(Flag.PER_DATAGRAM);
+        assertThat(options(file, Protocol.TCP).flags()).doesNotContain(Flag.PER_DATAGRAM);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', false", ":on-idle :keep, false", ":on-idle :reset, true", ":on-idle :reset :session-persistence {}, true"})
+    void idle_connections_are_reset_only_on_request(String keys, boolean resets) {
+        assertThat(options(file("", "V4", keys), Protocol.TCP).proxyOptions().resetsIdle())
+                .isEqualTo(resets);
+    }
+
+    @Test
+    void on_idle_causes_a_warning_only_in_a_proxy_without_tcp() {
+        assertThat(file("", "V4", ":on-idle :reset").warnings()).isEmpty();
+        assertThat(file(":protocols [:udp]", "V4", ":on-idle :reset").warnings())
+                .singleElement()
+                .asString()
+                .contains("proxies[0].on-idle: does nothing");
+    }
+
+    @Test
+    void the_keys_are_written_back_and_a_reload_reports_them() {
+        Desired plain = file("", "V4", FULL_NAT).desired();
+        Desired all = file("", "V4", FULL_NAT + ":cross-family true :per-datagram true :on-idle :reset")
+                .desired();
+
+        assertThat(ConfigFile.parse(ConfigText.compact(all), "written")).isEqualTo(all);
+        assertThat(Changes.between(plain, all))
+                .extracting(Change::path)
+                .containsExactlyInAnyOrder("proxies[p].cross-family", "proxies[p].per-datagram", "proxies[p].on-idle");
+    }
+
+    /** A version without these keys can then read the written file. */
+    @Test
+    void default_and_implied_values_are_not_written() {
+        Desired desired = file(":address '2001:db8::80'", "V4", FULL_NAT + ":per-datagram false :on-idle :keep")
+                .desired();
+
+        assertThat(ConfigText.compact(desired)).doesNotContain("cross-family", "per-datagram", "on-idle");
+    }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.engine.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.engine.facts.Event;
+import io.weir.engine.image.Image.GroupKey;
+import io.weir.engine.image.Image.Slots;
+import io.weir.model.Desired;
+import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import io.weir.model.Mode;
+import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
+import io.weir.model.Settings;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests which targets the lookup tables of IPv4 and IPv6 clients have in full NAT. */
+class CrossFamilyGroupsTest {
+
+    private static final String V4 = "10.0.0.1";
+    private static final String V6 = "2001:db8::1";
+
+    private final Rig rig = new Rig();
+
+    @BeforeEach
+    void run() {
+        rig.links("eth0=2");
+    }
+
+    @Test
+    void a_family_without_targets_gets_the_table_of_the_other_family_only_with_the_key() {
+        String web = "web: eth0 80 tcp -> 10.0.0.1:80*70 10.0.0.2:80*30";
+        apply(web, Optional.empty());
+        assertThat(hosts(Family.V6)).isEmpty();
+
+        apply(web, Optional.of(true));
+        assertThat(hosts(Family.V6)).contains(V4, "10.0.0.2").isEqualTo(hosts(Family.V4));
+
+        apply(web, Optional.of(false));
+        assertThat(hosts(Family.V6)).isEmpty();
+        assertThat(hosts(Family.V4)).contains(V4, "10.0.0.2");
+    }
+
+    @Test
+    void an_ipv4_VIP_with_only_ipv6_targets_needs_no_key() {
+        apply("web: eth0 10.9.0.1 80 tcp -> [2001:db8::1]:80", Optional.empty());
+
+        assertThat(hosts(Family.V4)).containsOnly(V6);
+    }
+
+    @Test
+    void clients_stay_in_their_family_if_it_has_a_target_even_while_that_target_is_down() {
+        apply("web: eth0 80 tcp reject -> 10.0.0.1:80 [2001:db8::1]:80", Optional.of(true));
+        assertThat(hosts(Family.V6)).containsOnly(V6);
+
+        rig.submit(new Event.ForceHealth("web", Endpoint.of(V6, 80), Optional.of(false)));
+        assertThat(hosts(Family.V6)).isEmpty();
+        assertThat(hosts(Family.V4)).containsOnly(V4);
+    }
+
+    @Test
+    void a_failed_target_leaves_the_tables_of_both_families() {
+        apply("web: eth0 80 tcp -> 10.0.0.1:80 10.0.0.2:80", Optional.of(true));
+        rig.submit(new Event.ForceHealth("web", Endpoint.of("10.0.0.2", 80), Optional.of(false)));
+
+        assertThat(hosts(Family.V6)).containsOnly(V4);
+    }
+
+    @Test
+    void each_group_of_a_proxy_is_translated_or_not_by_its_own_targets() {
+        apply("web: eth0 80 tcp -> 10.0.0.1:80 [2001:db8::1]:80; 2001:db8:c::/48 -> 10.0.0.9:80", Optional.of(true));
+
+        assertThat(hosts(Family.V6)).containsOnly(V6);
+        assertThat(hosts(rig.dataplane.routes.values().iterator().next().group(), Family.V6))
+                .containsOnly("10.0.0.9");
+    }
+
+    @Test
+    void translation_to_a_host_name_ends_when_the_name_gets_an_address_of_the_clients_family() {
+        resolve(V4);
+        apply("web: eth0 80 tcp -> app.example:80", Optional.of(true));
+        assertThat(hosts(Family.V6)).containsOnly(V4);
+
+        resolve(V4, V6);
+        assertThat(hosts(Family.V6)).containsOnly(V6);
+    }
+
+    private void resolve(String... addresses) {
+        rig.tell(new Event.NamesResolved(
+                Map.of("app.example", Stream.of(addresses).map(IpAddress::parse).toList()), Map.of()));
+    }
+
+    private void apply(String text, Optional<Boolean> crossFamily) {
+        Proxy proxy =
+                ProxyText.proxy(text).with(ProxyOption.MODE, Mode.FULL_NAT).with(ProxyOption.CROSS_FAMILY, crossFamily);
+        assertThat(rig.submit(new Event.Apply(new Desired(List.of(proxy), Settings.DEFAULT))))
+                .isCompleted();
+    }
+
+    private List<String> hosts(Family clients) {
+        return hosts(rig.dataplane.services.values().iterator().next().group(), clients);
+    }
+
+    /** Returns the target address in each slot of a group's lookup table; empty if the family has no table. */
+    private List<String> hosts(int group, Family clients) {
+        return Optional.ofNullable(rig.dataplane.groups.get(new GroupKey(group, clients)))
+                .map(rig.dataplane.slots::get)
+                .map(Slots::targets)
+                .stream()
+                .flatMap(List::stream)
+                .map(rig.dataplane.targets::get)
+                .map(Endpoint::scopedAddress)
+                .toList();
+    }
+}
