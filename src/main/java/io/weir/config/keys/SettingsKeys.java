@@ -104,7 +104,7 @@ public final class SettingsKeys {
         return new Timeouts(
                 keys.key(
                                 "connection-timeout-sec",
-                                "idle time that an established TCP connection is granted when the flow table fills; while there is room it is remembered for 2 h 4 min")
+                                "idle time that an established TCP connection is granted when the flow table fills; while there is room it is remembered for 2 h 4 min, unless its proxy has `:on-idle :reset`")
                         .optional(CommonKinds.TIMEOUT, Timeouts::established),
                 keys.key("udp-timeout-sec", "the same for UDP, and 2 min").optional(CommonKinds.TIMEOUT, Timeouts::udp),
                 keys.key("syn-timeout-sec", "time for a TCP handshake to complete")
