@@ -95,7 +95,9 @@ final class RandomConfig {
                 .with(ProxyOption.WHEN_NO_NAME, pick(WhenNoName.values()))
                 .with(ProxyOption.MODE, mode)
                 .with(ProxyOption.CROSS_FAMILY, maybe(() -> mode == Mode.FULL_NAT && random.nextBoolean()))
-                .with(ProxyOption.PER_DATAGRAM, !isPersistent && listen.protocols().contains(Protocol.UDP) && random.nextBoolean())
+                .with(
+                        ProxyOption.PER_DATAGRAM,
+                        !isPersistent && listen.protocols().contains(Protocol.UDP) && random.nextBoolean())
                 .with(ProxyOption.ON_IDLE, pick(OnIdle.values()))
                 .with(ProxyOption.ENCAPSULATION, pick(Encapsulation.values()))
                 .with(ProxyOption.GUE_PORT, random.nextInt(1, 65_536))

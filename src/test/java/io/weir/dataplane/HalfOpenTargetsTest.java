@@ -86,7 +86,11 @@ class HalfOpenTargetsTest {
             // once in each call of on(), and once after each scan of the flow table.
             Iterator<Long> seconds = List.of(0L, 0L, 2L, 2L, 21L, 22L, 24L).iterator();
             HalfOpenTargets slow = new HalfOpenTargets(
-                    maps.get(MapShape.FLOWS), new Counters(maps::get), Jiffies.FASTEST, () -> 0, () -> seconds.next() * 1_000_000_000L);
+                    maps.get(MapShape.FLOWS),
+                    new Counters(maps::get),
+                    Jiffies.FASTEST,
+                    () -> 0,
+                    () -> seconds.next() * 1_000_000_000L);
             assertThat(LongStream.generate(() -> slow.on(4, 7)).limit(4)).containsExactly(0L, 0L, 1L, 0L);
             assertThat(seconds).isExhausted();
         } finally {

@@ -121,7 +121,9 @@ final class Draft {
                             + (translates ? " if there are any" : "")
                             + ", so the other servers get none of these clients; name their " + clients
                             + " addresses too");
-        } else if (!translates && family == IpAddress.Family.V6 && servers.stream().anyMatch(Server::isNamed)) {
+        } else if (!translates
+                && family == IpAddress.Family.V6
+                && servers.stream().anyMatch(Server::isNamed)) {
             remarks.differs(
                     listener.origin(),
                     Effect.IPV6_CLIENTS,

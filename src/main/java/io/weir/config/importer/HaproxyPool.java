@@ -218,8 +218,7 @@ final class HaproxyPool {
         }
         if (pool.servers.stream().anyMatch(server -> server.maxConnections > 0)) {
             remarks.differs(
-                    pool.origin,
-                    "Weir has no queue: while all servers have their maxconn, new clients are not served");
+                    pool.origin, "Weir has no queue: while all servers have their maxconn, new clients are not served");
         }
         if (pool.servers.size() > 1 || pool.servers.stream().anyMatch(Server::isNamed)) {
             pool.options.put("algorithm", ":round-robin");

@@ -221,7 +221,8 @@ final class NginxServer {
         }
         Optional<Directive> requests = value("proxy_requests").filter(limit -> limit.number(1) > 0);
         Optional<Directive> limit = requests.or(() -> value("proxy_responses"));
-        if (limit.filter(line -> line.number(1) == (requests.isPresent() ? 1 : 0)).isPresent()) {
+        if (limit.filter(line -> line.number(1) == (requests.isPresent() ? 1 : 0))
+                .isPresent()) {
             return true;
         }
         limit.ifPresent(

@@ -90,7 +90,8 @@ final class ConfigurationDraft {
                 ? place.towardsTargets().stream()
                         .filter(own -> own.family() == request.backendFamily(vip))
                         .toList()
-                : request.peer().flatMap(_ -> request.vipForBackends(vip)).stream().toList();
+                : request.peer().flatMap(_ -> request.vipForBackends(vip)).stream()
+                        .toList();
         return named.isEmpty() ? usual : named;
     }
 

@@ -146,7 +146,8 @@ record InterfacePlacement(
      * Checks that a VRRP pair has a NAT source address that fails over with the VIP. A VIP can be that address if the
      * backends have its family and are on its interface. Otherwise the request must name a separate floating address.
      */
-    private static void requireMovingSource(IpAddress vip, Map<IpAddress, String> clients, SetupRequest request, Network network) {
+    private static void requireMovingSource(
+            IpAddress vip, Map<IpAddress, String> clients, SetupRequest request, Network network) {
         Family family = request.backendFamily(vip);
         targets(request, family)
                 .filter(_ -> request.sources().stream().noneMatch(source -> source.family() == family))

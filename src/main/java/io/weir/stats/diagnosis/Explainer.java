@@ -35,7 +35,9 @@ final class Explainer {
                     "no listener has this address, port and protocol, so the packet goes to this host's own programs; compare the proxies' :listen"),
             Map.entry("denied", "the client is denied, and gets no reply"),
             Map.entry("no_target", "no target of the group takes new connections"),
-            Map.entry("no_target_of_family", "the group has no target of the client's address family; add one, or set :mode :full-nat and :cross-family true"),
+            Map.entry(
+                    "no_target_of_family",
+                    "the group has no target of the client's address family; add one, or set :mode :full-nat and :cross-family true"),
             Map.entry(
                     "own_client",
                     "no target can reply to this client, because the client is the only target or has a loopback address; set :hairpin true or :mode :full-nat"),

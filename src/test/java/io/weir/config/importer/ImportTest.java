@@ -406,9 +406,7 @@ class ImportTest {
         Import imported =
                 imported("- listen one\nbind :80\nserver a 10.0.0.1\nlisten two\nbind :80\nserver a 10.0.0.2");
 
-        assertThat(Imports.desired(imported).proxies())
-                .extracting(Proxy::name)
-                .containsExactly("one");
+        assertThat(Imports.desired(imported).proxies()).extracting(Proxy::name).containsExactly("one");
         assertThat(imported.remarks()).singleElement().asString().contains("in:4: breaks", "listened on twice");
     }
 

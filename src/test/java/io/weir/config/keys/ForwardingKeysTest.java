@@ -117,7 +117,12 @@ class ForwardingKeysTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"'', false", ":on-idle :keep, false", ":on-idle :reset, true", ":on-idle :reset :session-persistence {}, true"})
+    @CsvSource({
+        "'', false",
+        ":on-idle :keep, false",
+        ":on-idle :reset, true",
+        ":on-idle :reset :session-persistence {}, true"
+    })
     void idle_connections_are_reset_only_on_request(String keys, boolean resets) {
         assertThat(options(file("", "V4", keys), Protocol.TCP).proxyOptions().resetsIdle())
                 .isEqualTo(resets);
