@@ -139,8 +139,8 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         }
         Period changes = site.history.begin(Rule.POOL_CHANGES, one -> !Judge.staysWhenOthersFail(one));
         for (Service service : services()) {
-            String target =
-                    Configuration.destination(service, 0, service.families().getFirst());
+            String target = Configuration.destination(
+                    service, 0, service.targetFamilies().getFirst());
             String path = "proxies/" + service.name() + "/%s/" + target + "?weight=7";
             if (site.scenario.has(REVISION)) {
                 site.nodes.getLast().call("PUT", path.formatted("targets"), Map.of());

@@ -61,6 +61,7 @@ final class Client implements Runnable {
             connection.corruption = Optional.of(wrong.getMessage());
         } catch (IOException failed) {
             connection.timedOut = failed instanceof SocketTimeoutException;
+            connection.wasReset = failed instanceof SocketException;
             connection.failure = Optional.of(failed.toString());
         } finally {
             // Reset the connection. After a timeout, a normal close would make the kernel retransmit for minutes.
@@ -131,6 +132,7 @@ final class Client implements Runnable {
     }
 
     private void exchange() throws IOException {
+        double began = history.now();
         byte[] data = new byte[1 + random.nextInt(random.nextInt(8) == 0 ? 20_000 : 300)];
         random.nextBytes(data);
         socket.getOutputStream()
@@ -146,6 +148,7 @@ final class Client implements Runnable {
         if (echo.length < data.length) {
             throw new EOFException("the server has closed");
         }
+        connection.lastExchange = began;
     }
 
     private void shutDown() throws IOException {

@@ -46,6 +46,9 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     static final int CLUSTER_PORT = 7946;
     static final int HELLO_TIMEOUT_MS = 2500;
 
+    /** The TCP idle timeout with {@link Feature#SHORT_TIMEOUTS}. */
+    static final int IDLE_TIMEOUT_SEC = 5;
+
     /** The number of the server that {@link Version#SERVER_REMOVED} omits. */
     static final int REMOVED = 1;
 
@@ -127,6 +130,11 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         lines.add(":name \"%s\" :listen %s".formatted(proxy, listen(service, proxy)));
         lines.add(":default-target " + group(service, proxy, Route.DEFAULT));
         service.features().forEach(feature -> lines.add(keys(feature, service, proxy)));
+        if (service.listsSourceAddresses()) {
+            lines.add(":source-addresses "
+                    + strings(Stream.of(Family.values())
+                            .map(service.sourceAddresses().getFirst()::text)));
+        }
         lines.addAll(List.of(sourceRoutes(service, proxy), list(service, Feature.ALLOW), list(service, Feature.DENY)));
         lines.removeIf(String::isEmpty);
         return "{" + String.join("\n   ", lines) + "}";
@@ -190,10 +198,9 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
             // There are two ways to serve local clients: the :local-clients key, or lo in the list of interfaces. Each
             // service uses one of them.
             case CLIENTS_ON_NODES -> usesLocalClientsKey(service) ? ":local-clients true" : "";
-            case SOURCE_ADDRESSES ->
-                ":source-addresses "
-                        + strings(Stream.of(Family.values())
-                                .map(service.sourceAddresses().getFirst()::text));
+            // The key is implied if a VIP's family has no target. Half of the services rely on that where they can.
+            case CROSS_FAMILY ->
+                service.listsVips() && !service.has(HOST_NAMES) && service.number() > 2 ? "" : ":cross-family true";
             case ROUND_ROBIN, LEAST_CONNECTIONS -> ":algorithm :" + feature;
             default -> feature.keys;
         };
@@ -237,7 +244,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return route.servers.stream()
                 .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
                 .flatMap(server ->
-                        service.families().stream().map(family -> target(service, proxy, route, server, family)))
+                        service.targetFamilies().stream().map(family -> target(service, proxy, route, server, family)))
                 .collect(Collectors.joining("\n      ", "[", "]"));
     }
 

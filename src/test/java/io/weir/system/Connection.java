@@ -8,7 +8,9 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
@@ -80,6 +82,14 @@ final class Connection {
             return new InetSocketAddress(service.vip().inet(family), port);
         }
 
+        Family targetFamily() {
+            return service.targetFamily(family);
+        }
+
+        boolean isPerDatagram() {
+            return kind == Kind.UDP && service.has(Feature.PER_DATAGRAM);
+        }
+
         boolean isDenied() {
             return isBlocked || service.has(Feature.REJECT_NO_NAME) && kind != Kind.UDP && opening == Opening.PLAIN;
         }
@@ -104,6 +114,13 @@ final class Connection {
     volatile double clientEnded = NEVER;
     volatile Optional<String> failure = Optional.empty();
     volatile boolean timedOut;
+    volatile boolean wasReset;
+
+    /** When the client began its last complete exchange. The connection cannot have been idle since before then. */
+    volatile double lastExchange = NEVER;
+
+    /** With {@code :per-datagram}, each answered datagram, recorded as if it were a flow of its own. */
+    final List<Connection> datagrams = new CopyOnWriteArrayList<>();
 
     // The server's thread writes the following fields.
     volatile int server = NO_SERVER;
@@ -111,6 +128,9 @@ final class Connection {
     volatile Optional<ProxyHeader> header = Optional.empty();
     volatile double serverEnded = NEVER;
     volatile int bytesAfterFin;
+
+    /** Maps the number of each server to the source of the latest datagram that it got from this flow. */
+    final Map<Integer, InetSocketAddress> datagramSources = new ConcurrentHashMap<>();
 
     /** Describes any corrupted bytes that were received. Corruption fails the test even during a fault. */
     volatile Optional<String> corruption = Optional.empty();
@@ -145,6 +165,22 @@ final class Connection {
 
     boolean isOpen() {
         return isOpenAtClient() || isOpenAtServer();
+    }
+
+    /** Whether {@code :on-idle :reset} may end this connection at the given time. */
+    boolean isDueForIdleReset(double time) {
+        return plan.kind() == Kind.IDLE
+                && plan.service().has(Feature.RESET_IDLE)
+                && time >= lastExchange + Configuration.IDLE_TIMEOUT_SEC;
+    }
+
+    void addDatagram(double sent, double answered, int byServer) {
+        Connection datagram = new Connection(plan, id, sent);
+        datagram.served = answered;
+        datagram.clientEnded = answered;
+        datagram.server = byServer;
+        datagram.peer = Optional.of(datagramSources.get(byServer));
+        datagrams.add(datagram);
     }
 
     /** Resets both ends now, instead of waiting for their timeouts. */

@@ -72,13 +72,14 @@ final class Counts {
         return connection.server != Connection.NO_SERVER
                 && plan.proxy().equals(row.path("proxy-name").asText())
                 && plan.service()
-                        .targetId(plan.proxy(), connection.server, plan.family())
+                        .targetId(plan.proxy(), connection.server, plan.targetFamily())
                         .equals(row.path("target-id").asText());
     }
 
-    /** Whether Weir must count this open connection. Direct server return stops counting at the client's FIN. */
+    /** Whether Weir must count this open connection. Direct server return stops counting at the client's FIN, and :on-idle :reset just before the endpoints get their RSTs. */
     static boolean isCertain(History history, Connection connection) {
         return !history.mayBeLost(connection)
+                && !connection.isDueForIdleReset(history.now())
                 && !(connection.plan.service().has(Feature.DSR) && connection.plan.kind() == Kind.HALF_CLOSED);
     }
 

@@ -9,6 +9,7 @@ import java.net.PortUnreachableException;
 import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.Random;
@@ -20,7 +21,15 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class DatagramClient implements Runnable {
 
+    /**
+     * The number of requests in a long flow with {@code :per-datagram}. The smallest share of a server is 1/11, so the
+     * chance that it gets none of them is below 10^-8.
+     */
+    static final int SPREAD_QUESTIONS = 200;
+
     private static final int QUESTIONS = 12;
+    private static final int MTU = 1500;
+    private static final int LARGEST = 4000;
     private static final int TRIES = 6;
     private static final int TIMEOUT_MS = 1000;
 
@@ -44,10 +53,14 @@ final class DatagramClient implements Runnable {
             socket.setSoTimeout(TIMEOUT_MS);
             int server = ask();
             flow.served = history.now();
-            for (int left = random.nextInt(2) * QUESTIONS; left > 0 && !flow.finishing; left--) {
-                LockSupport.parkNanos(Client.PAUSE.toNanos());
+            boolean spreads = flow.plan.isPerDatagram();
+            for (int left = random.nextInt(2) * (spreads ? SPREAD_QUESTIONS : QUESTIONS);
+                    left > 0 && !flow.finishing;
+                    left--) {
+                // With equal pauses, round robin could give each of several sockets the same server every time.
+                LockSupport.parkNanos((spreads ? Duration.ofMillis(random.nextInt(40)) : Client.PAUSE).toNanos());
                 int next = ask();
-                if (next != server) {
+                if (next != server && !spreads) {
                     throw new IOException("it moved to server " + next);
                 }
             }
@@ -60,15 +73,31 @@ final class DatagramClient implements Runnable {
         }
     }
 
+    static DatagramPacket buffer() {
+        return new DatagramPacket(new byte[LARGEST], LARGEST);
+    }
+
+    /** IPv6 fragments cannot be split again, so an IPv6 client sends no large datagrams through a tunnel. */
+    private boolean sendsLargeDatagrams() {
+        Service service = flow.plan.service();
+        boolean hasTunnel = service.has(Feature.IPIP) || service.has(Feature.GUE);
+        return service.has(Feature.LARGE_DATAGRAMS) && (flow.plan.family() == Address.Family.V4 || !hasTunnel);
+    }
+
     /** Returns the number of the server that answers. */
     private int ask() throws IOException {
-        byte[] question = new byte[8 + random.nextInt(1000)];
+        double sent = history.now();
+        byte[] question = new byte[sendsLargeDatagrams() ? random.nextInt(MTU, LARGEST) : 8 + random.nextInt(1000)];
         random.nextBytes(question);
         ByteBuffer.wrap(question).putChar((char) flow.id);
         for (int tries = flow.plan.isDenied() ? 1 : TRIES; ; tries--) {
             try {
                 socket.send(new DatagramPacket(question, question.length));
-                return receive(question);
+                int server = receive(question);
+                if (flow.plan.isPerDatagram()) {
+                    flow.addDatagram(sent, history.now(), server);
+                }
+                return server;
             } catch (SocketTimeoutException | PortUnreachableException lost) {
                 if (tries == 1) {
                     throw lost;
@@ -78,9 +107,9 @@ final class DatagramClient implements Runnable {
     }
 
     private int receive(byte[] question) throws IOException {
-        DatagramPacket answer = new DatagramPacket(new byte[2048], 2048);
+        DatagramPacket answer = buffer();
         do { // skips late answers to earlier requests
-            answer.setLength(2048);
+            answer.setLength(LARGEST);
             socket.receive(answer);
         } while (!Arrays.equals(answer.getData(), 0, 7, question, 0, 7));
         int last = question.length - 1;

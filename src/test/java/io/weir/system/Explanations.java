@@ -65,7 +65,8 @@ record Explanations(Site site, Traffic traffic) {
         if (service.has(LEAST_CONNECTIONS)) {
             return true;
         }
-        String target = service.server(connection.server).withPort(plan.family(), service.targetPort(plan.port()));
+        String target =
+                service.server(connection.server).withPort(plan.targetFamily(), service.targetPort(plan.port()));
         InetAddress source = answer.path("source").isNull()
                 ? plan.arrivesFrom().inet(plan.family())
                 : InetAddress.ofLiteral(answer.path("source").asText());

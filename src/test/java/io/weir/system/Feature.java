@@ -71,7 +71,7 @@ enum Feature {
     ANNOUNCE_WHEN_HEALTHY(Kind.OPTION, ":announce :when-healthy"),
     ROUND_ROBIN(Kind.OPTION),
     LEAST_CONNECTIONS(Kind.OPTION),
-    SHORT_TIMEOUTS(Kind.OPTION, ":connection-timeout-sec 5 :udp-timeout-sec 2"),
+    SHORT_TIMEOUTS(Kind.OPTION, ":connection-timeout-sec " + Configuration.IDLE_TIMEOUT_SEC + " :udp-timeout-sec 2"),
     BACKUP(Kind.OPTION),
     MIN_TARGETS(Kind.OPTION, ":min-targets 2"),
     ALL_BACKUPS(Kind.OPTION, ":use-backups :all"),
@@ -105,7 +105,17 @@ enum Feature {
     DAMAGED_REVISION(Kind.ACCIDENT),
     ROLLBACK(Kind.ACCIDENT),
     ROLLBACK_WITHOUT_DNS(Kind.ACCIDENT),
-    RESTORE(Kind.ACCIDENT);
+    RESTORE(Kind.ACCIDENT),
+
+    /** The servers have only one address family, and some or all clients have the other. */
+    CROSS_FAMILY(Kind.NEWER_OPTION),
+    PER_DATAGRAM(Kind.NEWER_OPTION, ":per-datagram true"),
+    RESET_IDLE(Kind.NEWER_OPTION, ":on-idle :reset"),
+    /**
+     * Datagrams exceed the MTU, so their senders fragment them, in IPv4 without DF. Weir must split those fragments
+     * again for a tunnel or for IPv6.
+     */
+    LARGE_DATAGRAMS(Kind.NEWER_OPTION);
 
     /**
      * The kinds of features. NETWORK, SITE, EVENT and ACCIDENT features apply to a whole scenario. The others apply to
@@ -120,7 +130,9 @@ enum Feature {
         MODE,
         FAMILY,
         OPTION,
-        TRAFFIC;
+        TRAFFIC,
+        /** An option that the last release does not support. */
+        NEWER_OPTION;
 
         List<Feature> features() {
             return Arrays.stream(Feature.values())
@@ -164,7 +176,9 @@ enum Feature {
             case THREE_NODES -> List.of(BGP);
             case ANNOUNCE_WHEN_HEALTHY -> List.of(BGP, HEALTH_CHECK);
             case SERVERS_ON_NODES -> List.of(FULL_NAT, HEALTH_CHECK);
-            case CLIENTS_ON_NODES, SOURCE_ADDRESSES -> List.of(FULL_NAT);
+            case CLIENTS_ON_NODES, SOURCE_ADDRESSES, CROSS_FAMILY -> List.of(FULL_NAT);
+            case PER_DATAGRAM, LARGE_DATAGRAMS -> List.of(UDP);
+            case RESET_IDLE -> List.of(SHORT_TIMEOUTS, IDLE);
             case HAIRPIN -> List.of(NAT);
             case IPIP, GUE -> List.of(DSR);
             case TARGET_CHECK, BACKUP, RESET_UNHEALTHY, NOTIFY -> List.of(HEALTH_CHECK);
@@ -197,6 +211,7 @@ enum Feature {
             case STORED_PERSISTENCE -> List.of(SNI, HASHED_PERSISTENCE);
             // CLIENTS_ON_NODES makes Weir listen on the loopback interface, which does not support native XDP.
             case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
+            case PER_DATAGRAM -> List.of(HASHED_PERSISTENCE, STORED_PERSISTENCE);
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);
             case PROXY_V1 -> List.of(PROXY_V2);

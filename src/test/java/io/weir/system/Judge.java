@@ -12,6 +12,7 @@ import static io.weir.system.Feature.STORED_PERSISTENCE;
 import static io.weir.system.Violation.Invariant.BOTH_ENDS_LEARN;
 import static io.weir.system.Violation.Invariant.CLIENT_ADDRESS_IS_CORRECT;
 import static io.weir.system.Violation.Invariant.CONNECTIONS_SURVIVE;
+import static io.weir.system.Violation.Invariant.DATAGRAMS_SPREAD;
 import static io.weir.system.Violation.Invariant.DENIED_ARE_NOT_SERVED;
 import static io.weir.system.Violation.Invariant.NEW_CONNECTIONS_SUCCEED;
 import static io.weir.system.Violation.Invariant.PERSISTENCE_HOLDS;
@@ -38,7 +39,8 @@ record Judge(History history) {
     List<Violation> violations() {
         List<Violation> found = new ArrayList<>();
         history.connections()
-                .flatMap(one -> Stream.of(fate(one), address(one), choice(one)))
+                .flatMap(one -> Stream.concat(Stream.of(one), one.datagrams.stream()))
+                .flatMap(one -> Stream.of(fate(one), address(one), choice(one), spread(one)))
                 .forEach(violation -> violation.ifPresent(found::add));
         persistence(found);
         return found;
@@ -52,6 +54,9 @@ record Judge(History history) {
             return when(one.server != Connection.NO_SERVER, DENIED_ARE_NOT_SERVED, one, "");
         }
         if (one.isOpenAtClient() || one.failure.isEmpty() || one.aborted || history.mayBeLost(one)) {
+            return Optional.empty();
+        }
+        if (one.wasReset && one.isDueForIdleReset(one.clientEnded)) {
             return Optional.empty();
         }
         boolean isUdp = one.plan.kind() == Kind.UDP;
@@ -84,7 +89,7 @@ record Judge(History history) {
             allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));
         }
         List<InetAddress> sources =
-                allowed.stream().map(source -> source.inet(plan.family())).toList();
+                allowed.stream().map(source -> source.inet(plan.targetFamily())).toList();
         boolean isTranslated =
                 service.has(FULL_NAT) || service.has(HAIRPIN) && plan.client().net() == service.serverNet();
         boolean isCorrect = isTranslated && sources.contains(peer.getAddress())
@@ -112,6 +117,18 @@ record Judge(History history) {
                 SERVER_IS_ELIGIBLE,
                 one,
                 "; that server was taken out");
+    }
+
+    private Optional<Violation> spread(Connection one) {
+        if (one.datagrams.size() < DatagramClient.SPREAD_QUESTIONS || history.wasOpenIn(Rule.POOL_CHANGES, one)) {
+            return Optional.empty();
+        }
+        Route route = one.plan.route();
+        List<Integer> unused = route.servers.stream()
+                .filter(server -> route != Route.DEFAULT || !one.plan.service().isBackup(server))
+                .filter(server -> one.datagrams.stream().noneMatch(datagram -> datagram.server == server))
+                .toList();
+        return when(!unused.isEmpty(), DATAGRAMS_SPREAD, one, "; it got no answer from the servers " + unused);
     }
 
     /** Compares each connection with the previous connection of the same client. */

@@ -10,12 +10,13 @@ import io.weir.system.Connection.Plan;
 import io.weir.system.History.Rule;
 import io.weir.system.Violation.Invariant;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the persistence check of the system test with invented connections, without running any node. */
+/** Tests the checks of the system test with invented connections, without running any node. */
 class JudgeTest {
 
     private static final Service SERVICE = new Service(1, Set.of(Feature.HASHED_PERSISTENCE, Feature.SNI));
@@ -34,6 +35,49 @@ class JudgeTest {
         assertThat(new Judge(history).violations())
                 .filteredOn(violation -> violation.invariant == Invariant.PERSISTENCE_HOLDS)
                 .hasSize(isViolation ? 1 : 0);
+    }
+
+    @ParameterizedTest(name = "ended after {0} s, by a reset: {1}")
+    @CsvSource({"4.9, true, true", "5.1, true, false", "5.1, false, true"})
+    void an_idle_connection_may_end_only_by_a_reset_after_its_timeout(
+            double idle, boolean wasReset, boolean isViolation) {
+        Connection connection = add(Feature.RESET_IDLE, Kind.IDLE);
+        connection.lastExchange = 1;
+        connection.clientEnded = 1 + idle;
+        connection.failure = Optional.of("ended");
+        connection.wasReset = wasReset;
+
+        assertThat(violated()).isEqualTo(isViolation ? List.of(Invariant.CONNECTIONS_SURVIVE) : List.of());
+    }
+
+    @ParameterizedTest(name = "answers from {0} servers")
+    @CsvSource({"1, true", "2, true", "3, false"})
+    void the_datagrams_of_one_socket_must_reach_every_server(int servers, boolean isViolation) {
+        Connection flow = add(Feature.PER_DATAGRAM, Kind.UDP);
+        for (int i = 0; i < DatagramClient.SPREAD_QUESTIONS; i++) {
+            flow.datagramSources.put(i % servers, flow.peer.orElseThrow());
+            flow.addDatagram(i, i, i % servers);
+        }
+
+        assertThat(violated()).isEqualTo(isViolation ? List.of(Invariant.DATAGRAMS_SPREAD) : List.of());
+    }
+
+    private List<Invariant> violated() {
+        return new Judge(history)
+                .violations().stream().map(violation -> violation.invariant).toList();
+    }
+
+    /** Adds a connection that server 0 has served. */
+    private Connection add(Feature feature, Kind kind) {
+        Address client = Address.CLIENTS.getFirst();
+        Plan plan =
+                new Plan(new Service(1, Set.of(feature)), "p1", 8010, Family.V4, client, kind, Opening.PLAIN, false);
+        Connection connection = new Connection(plan, 1, 0);
+        connection.served = 0;
+        connection.server = 0;
+        connection.peer = Optional.of(new InetSocketAddress(client.inet(Family.V4), connection.id));
+        history.add(connection);
+        return connection;
     }
 
     private void connect(int id, double began, double served, int server) {

@@ -113,7 +113,7 @@ record NodeEvents(Site site, History history) {
                 || connection.server == node.index && plan.service().isOnNode(node.index)
                 || connection
                         .peer
-                        .filter(peer -> peer.getAddress().equals(own.inet(plan.family())))
+                        .filter(peer -> peer.getAddress().equals(own.inet(plan.targetFamily())))
                         .isPresent();
     }
 

@@ -40,7 +40,19 @@ record Scenario(
             sprinkle(own, Kind.TRAFFIC, 0.6, random);
             services.add(new Service(number, own));
         }
+        services.replaceAll(service -> withNewerOptions(service, random));
         return new Scenario(seed, features, events, services, false).withAccidents();
+    }
+
+    /** These options are chosen last and add no other feature, so the scenario is otherwise the same without them. */
+    private static Service withNewerOptions(Service service, Random random) {
+        Set<Feature> own = EnumSet.copyOf(service.features());
+        for (Feature option : Kind.NEWER_OPTION.features()) {
+            if (random.nextBoolean() && own.containsAll(option.needs())) {
+                add(own, option);
+            }
+        }
+        return new Service(service.number(), own);
     }
 
     /**
@@ -73,13 +85,17 @@ record Scenario(
     }
 
     Scenario withoutAccidents() {
-        List<String> parts = new ArrayList<>(parts());
-        Kind.ACCIDENT.features().forEach(accident -> parts.remove(accident.toString()));
-        return keep(parts);
+        return without(Kind.ACCIDENT);
     }
 
     Scenario withReleasedKeysOnly() {
-        return new Scenario(seed, features, events, services, true);
+        return new Scenario(seed, features, events, services, true).without(Kind.NEWER_OPTION);
+    }
+
+    private Scenario without(Kind kind) {
+        List<String> parts = new ArrayList<>(parts());
+        kind.features().forEach(feature -> parts.remove(feature.toString()));
+        return keep(parts);
     }
 
     /** Adds {@code count} random features of a kind, and returns them. */

@@ -65,7 +65,7 @@ final class Server implements AutoCloseable {
         for (int port : service.serverPorts()) {
             ServerSocket listener = host.in(() -> new ServerSocket(port, service.has(SMALL_BACKLOG) ? 4 : 128));
             serve(listener, () -> accept(listener));
-            for (Family family : service.has(UDP) ? service.families() : List.<Family>of()) {
+            for (Family family : service.has(UDP) ? service.targetFamilies() : List.<Family>of()) {
                 Address own = service.has(DSR) ? service.vip() : service.server(number);
                 DatagramSocket socket = host.in(() -> new DatagramSocket(port, own.inet(family)));
                 serve(socket, () -> answer(socket));
@@ -168,9 +168,10 @@ final class Server implements AutoCloseable {
     }
 
     private void answer(DatagramSocket socket) throws IOException {
-        DatagramPacket packet = new DatagramPacket(new byte[2048], 2048);
+        DatagramPacket packet = DatagramClient.buffer();
         socket.receive(packet);
         history.connection(ByteBuffer.wrap(packet.getData()).getChar()).ifPresent(flow -> {
+            flow.datagramSources.put(number, (InetSocketAddress) packet.getSocketAddress());
             if (flow.server == Connection.NO_SERVER) {
                 flow.peer = Optional.of((InetSocketAddress) packet.getSocketAddress());
                 flow.server = number;

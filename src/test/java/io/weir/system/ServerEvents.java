@@ -175,7 +175,7 @@ record ServerEvents(Site site, History history, int server) {
         history.connections().filter(one -> one.server == server).forEach(one -> one.finishing = true);
         for (Service service : services()) {
             if (service.has(STORED_PERSISTENCE)) {
-                service.families()
+                service.targetFamilies()
                         .forEach(family -> node.call(
                                 "DELETE",
                                 "persistence?proxy=%s&server=%s"

@@ -3,6 +3,7 @@ package io.weir.system;
 
 import static io.weir.system.Feature.BACKUP;
 import static io.weir.system.Feature.BGP;
+import static io.weir.system.Feature.CROSS_FAMILY;
 import static io.weir.system.Feature.DSR;
 import static io.weir.system.Feature.DUAL_STACK;
 import static io.weir.system.Feature.GATEWAY;
@@ -62,8 +63,27 @@ record Service(int number, Set<Feature> features) {
         return has(SHARED_TARGETS) ? List.of(name(), name() + "b") : List.of(name());
     }
 
+    /** The address families of the clients. */
     List<Family> families() {
         return has(DUAL_STACK) ? List.of(Family.values()) : List.of(has(IPV4) ? Family.V4 : Family.V6);
+    }
+
+    /** The address family of the targets that serve a family of clients. */
+    Family targetFamily(Family clients) {
+        if (!has(CROSS_FAMILY)) {
+            return clients;
+        }
+        boolean hasIpv6Targets = has(DUAL_STACK) ? number % 2 == 0 : has(IPV4);
+        return hasIpv6Targets ? Family.V6 : Family.V4;
+    }
+
+    List<Family> targetFamilies() {
+        return families().stream().map(this::targetFamily).distinct().toList();
+    }
+
+    /** Whether the configuration names the listener's addresses. */
+    boolean listsVips() {
+        return !has(NO_ADDRESS) && !has(LOCAL_ADDRESS);
     }
 
     Address vip() {
@@ -82,7 +102,7 @@ record Service(int number, Set<Feature> features) {
 
     /** Whether the servers listen on the client's destination port, so that Weir leaves the port unchanged. */
     boolean keepsPort() {
-        return has(DSR) || has(PORT_RANGE) && !has(NO_ADDRESS) && !has(LOCAL_ADDRESS);
+        return has(DSR) || has(PORT_RANGE) && listsVips();
     }
 
     int targetPort(int port) {
@@ -125,7 +145,7 @@ record Service(int number, Set<Feature> features) {
     }
 
     List<String> targetIds(String proxy, int server) {
-        return families().stream()
+        return targetFamilies().stream()
                 .map(family -> targetId(proxy, server, family))
                 .toList();
     }
@@ -138,6 +158,15 @@ record Service(int number, Set<Feature> features) {
         return has(PROXY_V1) || has(PROXY_V2);
     }
 
+    /**
+     * Whether the proxy has source addresses of its own. On one switch, the source is normally the VIP. A listener
+     * without a VIP of its targets' family would use the host's address, and its connections would not survive a
+     * failover.
+     */
+    boolean listsSourceAddresses() {
+        return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());
+    }
+
     /** Returns the NAT source addresses, which a server may see instead of the client's address. */
     List<Address> sourceAddresses() {
         if (has(BGP)) {
@@ -145,7 +174,7 @@ record Service(int number, Set<Feature> features) {
                     .mapToObj(node -> Address.node(serverNet(), node))
                     .toList();
         }
-        if (has(SOURCE_ADDRESSES)) {
+        if (listsSourceAddresses()) {
             return List.of(new Address(serverNet(), 180 + number));
         }
         return List.of(has(GATEWAY) ? new Address(serverNet(), 254) : vip());

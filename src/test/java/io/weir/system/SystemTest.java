@@ -3,6 +3,7 @@ package io.weir.system;
 
 import static io.weir.system.Feature.BGP;
 import static io.weir.system.Feature.CLIENTS_BEHIND_NAT;
+import static io.weir.system.Feature.CROSS_FAMILY;
 import static io.weir.system.Feature.DRAIN;
 import static io.weir.system.Feature.GATEWAY;
 import static io.weir.system.Feature.HAIRPIN;
@@ -11,6 +12,7 @@ import static io.weir.system.Feature.LIST_EMPTY;
 import static io.weir.system.Feature.MAX_CONNECTIONS;
 import static io.weir.system.Feature.ONE_SWITCH;
 import static io.weir.system.Feature.PROXY_V1;
+import static io.weir.system.Feature.RESET_IDLE;
 import static io.weir.system.Feature.RESET_UNHEALTHY;
 import static io.weir.system.Feature.SERVER_STOPS_LISTENING;
 import static io.weir.system.Feature.SMALL_BACKLOG;
@@ -39,9 +41,9 @@ class SystemTest {
      * features.
      */
     private static final Map<Long, Set<Feature>> SEEDS = Map.of(
-            4L, Set.of(GATEWAY, PROXY_V1, SMALL_BACKLOG, SYN_COOKIES, DRAIN, STANDBY, MAX_CONNECTIONS),
+            4L, Set.of(GATEWAY, PROXY_V1, SMALL_BACKLOG, SYN_COOKIES, DRAIN, STANDBY, MAX_CONNECTIONS, RESET_IDLE),
             22L, Set.of(ONE_SWITCH, HAIRPIN, CLIENTS_BEHIND_NAT, TWO_MASTERS, SPLIT, MAX_CONNECTIONS),
-            16L, Set.of(BGP, KILL, SERVER_STOPS_LISTENING, RESET_UNHEALTHY, LIST_EMPTY));
+            16L, Set.of(BGP, KILL, SERVER_STOPS_LISTENING, RESET_UNHEALTHY, LIST_EMPTY, CROSS_FAMILY));
 
     @Test
     void the_invariants_hold_in_each_network_topology() {

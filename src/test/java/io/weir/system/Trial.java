@@ -2,6 +2,7 @@
 package io.weir.system;
 
 import static io.weir.system.Violation.Invariant.BOTH_ENDS_LEARN;
+import static io.weir.system.Violation.Invariant.IDLE_CONNECTIONS_ARE_RESET;
 import static io.weir.system.Violation.Invariant.NEW_CONNECTIONS_SUCCEED;
 import static io.weir.system.Violation.Invariant.NO_FALSE_OUTAGE;
 
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Runs one scenario. The run stops at the first step that violates an invariant. */
@@ -25,6 +27,13 @@ final class Trial {
 
     private static final Duration CALM = Duration.ofMillis(2500);
     private static final Duration CLOSING = Duration.ofSeconds(30);
+
+    /** The longest time from the idle timeout to the reset. */
+    private static final int RESET_DELAY_SEC = 6;
+
+    /** How long to wait for an overdue reset. A takeover restarts the idle time, and the machine may be busy. */
+    private static final Duration OVERDUE = Duration.ofSeconds(Configuration.IDLE_TIMEOUT_SEC + RESET_DELAY_SEC + 5);
+
     private static final int BURST = 24;
 
     private final Site site;
@@ -186,18 +195,26 @@ final class Trial {
         history.log("no more connections begin");
         traffic.stop();
         history.connections().filter(one -> one.plan.kind() == Kind.UDP).forEach(one -> one.finishing = true);
+        awaitEnd(
+                IDLE_CONNECTIONS_ARE_RESET,
+                OVERDUE,
+                one -> one.isDueForIdleReset(history.now() - RESET_DELAY_SEC) && !history.mayBeLost(one));
         Counts.await(site);
         site.scenario.services().forEach(new Explanations(site, traffic)::check);
         history.log("all connections end");
         history.connections().forEach(one -> one.finishing = true);
-        BOTH_ENDS_LEARN.await(
-                CLOSING,
-                () -> history.connections()
-                        .filter(Connection::isOpen)
-                        .map(one -> one + "; it is still open at the " + (one.isOpenAtClient() ? "client" : "server"))
-                        .findFirst());
+        awaitEnd(BOTH_ENDS_LEARN, CLOSING, _ -> true);
         Counts.await(site);
         awaitNoOutage();
+    }
+
+    private void awaitEnd(Violation.Invariant invariant, Duration timeout, Predicate<Connection> ending) {
+        invariant.await(
+                timeout,
+                () -> history.connections()
+                        .filter(one -> one.isOpen() && ending.test(one))
+                        .map(one -> one + "; it is still open at the " + (one.isOpenAtClient() ? "client" : "server"))
+                        .findFirst());
     }
 
     private void awaitNoOutage() {

@@ -32,6 +32,13 @@ final class Violation extends RuntimeException {
          */
         SERVER_IS_ELIGIBLE,
         PERSISTENCE_HOLDS,
+        /** With {@code :per-datagram}, one socket gets answers from every server that its route uses. */
+        DATAGRAMS_SPREAD,
+        /**
+         * With {@code :on-idle :reset}, both ends of an idle connection are reset. A reset before the timeout violates
+         * {@link #CONNECTIONS_SURVIVE}.
+         */
+        IDLE_CONNECTIONS_ARE_RESET,
         EXPLAIN_AGREES,
         NO_FALSE_OUTAGE,
         /** If a node refuses to reload or start because of a damaged file, its error message names that file. */

@@ -20,7 +20,7 @@ final class Vrrp implements Steering {
         this.nodes = nodes;
         addresses.add(network.gateway());
         for (Service service : scenario.services()) {
-            if (service.has(Feature.SOURCE_ADDRESSES)) {
+            if (service.listsSourceAddresses()) {
                 addresses.addAll(service.sourceAddresses());
             }
             addresses.add(service.vip());
