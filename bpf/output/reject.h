@@ -77,8 +77,8 @@ static __always_inline void answer_ip_header(struct answer *answer, const struct
 	struct ipv6hdr *ip6 = (void *)answer->packet;
 	struct iphdr *ip4 = (void *)answer->packet;
 
-	__builtin_memset(answer->packet, 0, sizeof(*ip6));
 	if (packet->family == FAMILY_V4) {
+		__builtin_memset(answer->packet, 0, sizeof(*ip4));
 		*answer->packet = IPV4_WITHOUT_OPTIONS;
 		ip4->tos = protocol == IPPROTO_ICMP ? INTERNETWORK_CONTROL : 0;
 		ip4->tot_len = bpf_htons(sizeof(*ip4) + length);
@@ -90,6 +90,7 @@ static __always_inline void answer_ip_header(struct answer *answer, const struct
 		ip4->check = ~checksum_fold(bpf_csum_diff(NULL, 0, (__be32 *)ip4, sizeof(*ip4), 0));
 		return;
 	}
+	__builtin_memset(answer->packet, 0, sizeof(*ip6));
 	*answer->packet = 0x60;
 	ip6->payload_len = bpf_htons(length);
 	ip6->nexthdr = protocol;
