@@ -127,6 +127,8 @@ __noinline bool prepare_other_family(hook_context *context, struct packet *packe
 {
 	if (!packet || packet->egress || context->len - packet->transport > IPV4_PAYLOAD_MAX)
 		return false;
+	if (packet->family == FAMILY_V6)
+		return !is_fragment(packet) || final_fragment_header(context, packet);
 	return !lacks_udp_checksum(context, packet) || (!is_fragment(packet) && complete_checksum(context, packet, true));
 }
 

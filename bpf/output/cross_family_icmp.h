@@ -14,7 +14,7 @@
 #define ICMP_PRECEDENCE_VIOLATION 14
 #define ICMP_LAST_UNREACHABLE 15
 #define ICMP_PROHIBITED_CODES (1 << 9 | 1 << 10 | 1 << 13 | 1 << 15)
-#define ICMP_MISSING_OPTION 1
+#define ICMP_BAD_LENGTH 2
 #define ICMPV6_PROHIBITED 1
 #define ICMPV6_PARAMETER_PROBLEM 4
 #define ICMPV6_UNKNOWN_NEXT_HEADER 1
@@ -70,7 +70,7 @@ __noinline bool icmp_header_to_ipv6(struct icmp_header *icmp)
 	if (icmp->type == ICMP_TIME_EXCEEDED)
 		return icmp_set(icmp, ICMPV6_TIME_EXCEEDED, icmp->code, 0);
 	if (icmp->type == ICMP_PARAMETER_PROBLEM)
-		return icmp->code != ICMP_MISSING_OPTION && pointer != NO_FIELD &&
+		return (!icmp->code || icmp->code == ICMP_BAD_LENGTH) && pointer != NO_FIELD &&
 		       icmp_set(icmp, ICMPV6_PARAMETER_PROBLEM, 0, pointer);
 	switch (icmp->code) {
 	case ICMP_PROTOCOL_UNREACHABLE:

@@ -56,6 +56,19 @@ static __always_inline bool translate_transport(hook_context *context, const str
 	return true;
 }
 
+/*
+ * Returns the fragment header of an IPv6 fragment, or NULL if another extension header follows it. Such a fragment
+ * cannot be translated, because removing that header would shift the data of the other fragments.
+ */
+static __always_inline const struct ipv6_fragment *final_fragment_header(hook_context *context,
+									 const struct packet *packet)
+{
+	const struct ipv6_fragment *header =
+		packet_at(context, at_most(packet->transport - sizeof(*header), HEADERS_MAX), sizeof(*header));
+
+	return header && header->identification == packet->identification ? header : NULL;
+}
+
 /* Fills in the fragmentation fields of an IPv4 header from an IPv6 packet (RFC 7915 sections 5.1 and 5.1.1). */
 static __always_inline bool fragment_fields_from_ipv6(hook_context *context, const struct packet *packet,
 						      struct ip_fields *fields)
@@ -68,9 +81,8 @@ static __always_inline bool fragment_fields_from_ipv6(hook_context *context, con
 		fields->identification = fields->may_fragment ? bpf_get_prandom_u32() : 0;
 		return true;
 	}
-	/* The fragment header must be the last one. Removing a header behind it would shift the other fragments' data. */
-	header = packet_at(context, at_most(packet->transport - sizeof(*header), HEADERS_MAX), sizeof(*header));
-	if (!header || header->identification != packet->identification)
+	header = final_fragment_header(context, packet);
+	if (!header)
 		return false;
 	fields->may_fragment = true;
 	fields->identification = header->identification >> 16;
