@@ -40,7 +40,7 @@ static __always_inline void answer_turn_around(struct answer *answer, const stru
 __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 {
 	const struct tcphdr *tcp = scratch ? tcp_header(context, &scratch->packet) : NULL;
-	__u32 bytes, total, mtu;
+	__u32 bytes, total, growth, mtu;
 
 	if (!tcp || tcp->fin || tcp->urg || scratch->packet.flags & (PACKET_FIRST_FRAGMENT | PACKET_GSO) ||
 	    bpf_ntohl(tcp->seq) != first_sequence(&scratch->entry.flow))
@@ -50,7 +50,11 @@ __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 		return 0;
 	total = scratch->packet.bytes + header_length(&scratch->entry);
 	mtu = scratch->rewrite.hop.mtu;
-	return total <= COMBINED_MAX_BYTES && (!mtu || total <= mtu) && has_valid_checksum(context, &scratch->packet) ?
+	growth = scratch->rewrite.mode & MODE_CROSS_FAMILY && scratch->packet.family == FAMILY_V4 ?
+			 IP_HEADER_DIFFERENCE :
+			 0;
+	return total + growth <= COMBINED_MAX_BYTES && (!mtu || total <= mtu) &&
+			       has_valid_checksum(context, &scratch->packet) ?
 		       bytes :
 		       0;
 }
