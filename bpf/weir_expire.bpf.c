@@ -71,6 +71,8 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	__u32 timeout = flow_timeout(flow_proxy(flow), state_of(word), protocol);
 	__u32 retention = protocol == IPPROTO_UDP ? settings->udp_retention : settings->tcp_retention;
 
+	if (is_open(flow, word) && resets_when_idle(flow, settings))
+		return ~0u; /* the reset is due a second after the timeout, and needs the record */
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*

@@ -309,15 +309,21 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 	return protocol == IPPROTO_UDP ? settings->udp_timeout : settings->established_timeout;
 }
 
+/* Whether the flow is a TCP connection of a proxy with :on-idle :reset. */
+static __always_inline bool resets_when_idle(const struct flow *flow, const struct settings *settings)
+{
+	const struct proxy_options *options = options_of(flow_proxy(flow), settings);
+
+	return options && options->resets_idle && flow->protocol == IPPROTO_TCP;
+}
+
 /*
  * Whether :on-idle :reset applies to a flow whose timestamp is this many jiffies old. Packets update the timestamp only
  * once a second, so the connection may have been idle for a second less.
  */
 static __always_inline bool is_due_for_idle_reset(const struct flow *flow, __u32 idle, const struct settings *settings)
 {
-	const struct proxy_options *options = options_of(flow_proxy(flow), settings);
-
-	return options && options->resets_idle && flow->protocol == IPPROTO_TCP &&
+	return resets_when_idle(flow, settings) &&
 	       idle > flow_timeout(flow_proxy(flow), FLOW_ESTABLISHED, IPPROTO_TCP) + settings->hz;
 }
 
