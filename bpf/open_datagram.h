@@ -10,6 +10,7 @@
 #define WEIR_OPEN_DATAGRAM_H
 
 #include "open_flow.h"
+#include "output/obstacle.h"
 
 /* Whether a stored record translates as a new one would. A reload or a change of the host's address can outdate it. */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
@@ -72,6 +73,11 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	if (!route_request(context, scratch, settings))
 		return STEP_DEFER;
 	pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
+
+	/* The fragments come through this step again, and must be the only ones to count and to need a record. */
+	if (entry->flow.mode & (MODE_FULL_NAT | MODE_DSR) &&
+	    obstacle_without_stack(&scratch->packet, &scratch->rewrite) == REASON_FRAGMENTED)
+		return STEP_TRANSLATE;
 
 	/* For the rate limits, each datagram is a new connection. */
 	if (settings->flags & (SETTINGS_LIMIT_SOURCES | SETTINGS_LIMIT_TARGETS) &&
