@@ -61,6 +61,9 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;
 		ip->check = checksum_apply(ip->check, IPV4_MORE_FRAGMENTS);
 	}
+	/* If another TC program erases the mark, the packet comes here again. The TTL ends that loop. */
+	ip->ttl--;
+	ip->check = checksum_apply(ip->check, TTL_DELTA);
 	return true;
 }
 
@@ -100,7 +103,8 @@ static __always_inline bool fragment_header_write(struct iphdr *ip, __be16 origi
 
 	ip->tot_len = bpf_htons(length);
 	ip->frag_off = bpf_htons(offset) | (is_last ? original & IPV4_MORE_FRAGMENTS : IPV4_MORE_FRAGMENTS);
-	ip->check = checksum_apply(ip->check, delta + ip->tot_len + ip->frag_off);
+	ip->ttl++; /* undoes the decrement in mark_for_split() */
+	ip->check = checksum_apply(ip->check, delta + ip->tot_len + ip->frag_off + (__u16)~TTL_DELTA);
 	return offset <= bpf_ntohs(IPV4_FRAGMENT_OFFSET);
 }
 
