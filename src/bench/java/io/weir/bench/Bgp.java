@@ -5,6 +5,7 @@ import io.weir.failover.CheckingClient;
 import io.weir.failover.Outcome;
 import io.weir.failover.Rack.Place;
 import io.weir.failover.RoutedCluster;
+import io.weir.failover.RoutedCluster.Layout;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -28,7 +29,7 @@ final class Bgp implements Part {
 
     @Override
     public String method() {
-        return "Four nodes in direct server return behind a router with BIRD and BFD, under 10,000 connections. A pause is the longest"
+        return "Four nodes in direct server return, and then in full NAT, behind a router with BIRD and BFD, under 10,000 connections. A pause is the longest"
                 + " wait of a busy connection for an answer; 99 of 100 have at most this one.";
     }
 
@@ -39,8 +40,34 @@ final class Bgp implements Part {
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws IOException {
+        directReturn(rows);
+        fullNat(rows);
+    }
+
+    /** Each node has a source address of its own, and all announce the network that contains these addresses. */
+    private static void fullNat(Consumer<Row> rows) throws IOException {
         Place[] all = Place.values();
-        try (RoutedCluster cluster = new RoutedCluster("weirbenchbgp", all.length, "dsr");
+        try (RoutedCluster cluster = new RoutedCluster("weirbenchbgp", all.length, Layout.ROUTED_SOURCES);
+                CheckingClient client = CheckingClient.start(cluster.rack())) {
+            Arrays.stream(all).forEach(cluster::start);
+            cluster.awaitRoutes(all);
+            client.hold(CONNECTIONS);
+            cluster.awaitSync(all);
+            String load = ", %,d connections".formatted(CONNECTIONS);
+            rows.accept(pause("full NAT: nothing happens" + load, client, () -> {}));
+            rows.accept(pause("full NAT: weir standby" + load, client, () -> cluster.weir(Place.ONE, "standby")));
+            cluster.weir(Place.ONE, "standby", "--off");
+            cluster.awaitRoutes(all);
+            cluster.awaitSync(all);
+            Row death = pause(
+                    "full NAT: a node dies" + load, client, () -> cluster.rack().cut(Place.TWO));
+            rows.accept(death.with(Goal.atMost("pause", death.median("weir"), 700)));
+        }
+    }
+
+    private static void directReturn(Consumer<Row> rows) throws IOException {
+        Place[] all = Place.values();
+        try (RoutedCluster cluster = new RoutedCluster("weirbenchbgp", all.length, Layout.DIRECT_RETURN);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             for (int nodes = 2; nodes <= all.length; nodes += 2) {
                 cluster.start(all[nodes - 2]);
@@ -105,8 +132,8 @@ final class Bgp implements Part {
         Outcome outcome = client.survey(WATCH, TIMEOUT);
         Outcome.Held busy = outcome.of(Outcome.Group.BUSY);
         return Row.of(name, "ms of pause", "weir", busy.stall(0.99))
-                .noting("the longest: %.0f ms; the client's own: %.0f ms"
-                        .formatted(busy.stall(1), outcome.pauseMillis()))
+                .noting("%,d of %,d survive; the longest: %.0f ms; the client's own: %.0f ms"
+                        .formatted(outcome.survivors(), outcome.total(), busy.stall(1), outcome.pauseMillis()))
                 .with(Goal.atMost("lost connections", outcome.total() - outcome.survivors(), 0));
     }
 }

@@ -6,14 +6,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The VIPs that a node announces by BGP, and its BGP sessions.
+ * The VIPs and source prefixes that a node announces by BGP, and its BGP sessions.
  *
  * @param trouble the error, if the sessions cannot be queried or the VIPs cannot be passed to BIRD
  */
-public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String> trouble) {
+public record BgpStatus(List<Vip> vips, List<Source> sources, List<Session> sessions, Optional<String> trouble) {
 
     /** The status of a node that does not use BGP. */
     public static final BgpStatus NONE = new BgpStatus(List.of(), List.of(), Optional.empty());
+
+    /** Creates the status of a node without source networks. */
+    public BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String> trouble) {
+        this(vips, List.of(), sessions, trouble);
+    }
 
     /**
      * A VIP of this node.
@@ -28,11 +33,29 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
     }
 
     /**
+     * A source network, or the host route of one of this node's source addresses in it.
+     *
+     * @param withheld the reason why the prefix is not announced; empty if it is announced
+     */
+    public record Source(Cidr prefix, Optional<String> withheld) {
+
+        public boolean isAnnounced() {
+            return withheld.isEmpty();
+        }
+
+        /** Returns the message for a prefix that no router has learned. */
+        public String notExported() {
+            return "BIRD does not announce the source prefix " + prefix
+                    + ": its file must export it to the targets' router, as 'weir setup --bgp' writes it";
+        }
+    }
+
+    /**
      * A BGP session.
      *
      * @param name the name of the protocol in BIRD
      * @param state the BGP state as BIRD names it, in lower case
-     * @param exported the VIPs that were announced to the neighbour
+     * @param exported the VIPs and source prefixes that were announced to the neighbour; see {@link #text}
      * @param error why the session last ended; may be empty
      */
     public record Session(String name, String neighbor, String state, List<String> exported, String error) {
@@ -40,12 +63,25 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
         public boolean established() {
             return state.equals("established");
         }
+
+        public boolean exports(Cidr prefix) {
+            return exported.contains(text(prefix));
+        }
+
+        /** Formats a route. A host route has no prefix length. */
+        public static String text(Cidr prefix) {
+            return prefix.equals(Cidr.of(prefix.address())) ? prefix.address().toString() : prefix.toString();
+        }
     }
 
     /** Whether the VIP was announced to at least one router. */
     public boolean isExported(Vip vip) {
-        return sessions.stream()
-                .anyMatch(session -> session.exported().contains(vip.address().toString()));
+        return sessions.stream().anyMatch(session -> session.exports(Cidr.of(vip.address())));
+    }
+
+    /** Whether the source prefix was announced to at least one router. */
+    public boolean isExported(Source source) {
+        return sessions.stream().anyMatch(session -> session.exports(source.prefix()));
     }
 
     /** Returns the problems that keep routers from sending VIP traffic to this node. */
@@ -61,9 +97,22 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
                                         + (session.error().isEmpty() ? "" : " (" + session.error() + ")")
                                         + ": see that the router has this host as its neighbour, and that TCP port 179 is open"));
         return Stream.concat(
-                        trouble.or(this::unexported).map(text -> new Outage(Outage.Kind.BGP_DOWN, "", text)).stream(),
+                        trouble
+                                .or(this::unexported)
+                                .or(this::unexportedSource)
+                                .map(text -> new Outage(Outage.Kind.BGP_DOWN, "", text))
+                                .stream(),
                         down)
                 .toList();
+    }
+
+    private Optional<String> unexportedSource() {
+        return sources.stream()
+                .filter(source -> source.isAnnounced()
+                        && !isExported(source)
+                        && sessions.stream().allMatch(Session::established))
+                .findFirst()
+                .map(Source::notExported);
     }
 
     private Optional<String> unexported() {

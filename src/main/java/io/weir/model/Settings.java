@@ -231,8 +231,12 @@ public record Settings(
      * attached to the list of cluster seeds instead (see {@link AnnotatedList}).
      */
     private record Hidden(
-            List<IpAddress> sourceAddresses, Bgp bgp, Map<String, List<String>> commands, boolean revisions) {
-        static final Hidden NONE = new Hidden(List.of(), Bgp.DEFAULT, Map.of(), false);
+            List<IpAddress> sourceAddresses,
+            List<Cidr> sourceNetworks,
+            Bgp bgp,
+            Map<String, List<String>> commands,
+            boolean revisions) {
+        static final Hidden NONE = new Hidden(List.of(), List.of(), Bgp.DEFAULT, Map.of(), false);
     }
 
     private Hidden hidden() {
@@ -251,7 +255,29 @@ public record Settings(
      */
     public Settings withSourceAddresses(List<IpAddress> addresses) {
         ProxyOption.checkSourceAddresses(addresses);
-        return with(control, new Hidden(List.copyOf(addresses), bgp(), commands(), revisions()));
+        return with(control, new Hidden(List.copyOf(addresses), sourceNetworks(), bgp(), commands(), revisions()));
+    }
+
+    /**
+     * Returns the prefixes that contain the source addresses of all nodes. Every node announces them by BGP, so that
+     * the targets' replies reach another node if the connection's own node is gone.
+     */
+    public List<Cidr> sourceNetworks() {
+        return hidden().sourceNetworks();
+    }
+
+    /**
+     * Returns a copy with new source networks.
+     *
+     * @throws IllegalArgumentException if a prefix is not routable, too large, a single address, or listed twice
+     */
+    public Settings withSourceNetworks(List<Cidr> networks) {
+        SourceNetworks.check(networks);
+        return with(control, new Hidden(sourceAddresses(), List.copyOf(networks), bgp(), commands(), revisions()));
+    }
+
+    public boolean isInSourceNetwork(IpAddress address) {
+        return sourceNetworks().stream().anyMatch(network -> network.contains(address));
     }
 
     public Bgp bgp() {
@@ -259,7 +285,7 @@ public record Settings(
     }
 
     public Settings withBgp(Bgp other) {
-        return with(control, new Hidden(sourceAddresses(), other, commands(), revisions()));
+        return with(control, new Hidden(sourceAddresses(), sourceNetworks(), other, commands(), revisions()));
     }
 
     /** Returns the command lines that health checks and notifications may run, keyed by name. */
@@ -268,7 +294,7 @@ public record Settings(
     }
 
     public Settings withCommands(Map<String, List<String>> other) {
-        return with(control, new Hidden(sourceAddresses(), bgp(), Map.copyOf(other), revisions()));
+        return with(control, new Hidden(sourceAddresses(), sourceNetworks(), bgp(), Map.copyOf(other), revisions()));
     }
 
     /** Whether the cluster replicates the proxies and the cluster-wide settings as numbered versions (revisions). */
@@ -277,7 +303,7 @@ public record Settings(
     }
 
     public Settings withRevisions(boolean kept) {
-        return with(control, new Hidden(sourceAddresses(), bgp(), commands(), kept));
+        return with(control, new Hidden(sourceAddresses(), sourceNetworks(), bgp(), commands(), kept));
     }
 
     private Settings with(ControlPlane plain, Hidden hidden) {

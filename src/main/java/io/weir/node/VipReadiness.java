@@ -120,7 +120,8 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
                 || unready().isPresent()
                 || roles.stream().anyMatch(role -> role instanceof VipRole.Fault || role instanceof VipRole.Stopped)
                 || (usesVrrp && !HeldVips.hasVrrpSocket())
-                || !bgp().vips().stream().allMatch(bgp()::isExported);
+                || !bgp().vips().stream().allMatch(bgp()::isExported)
+                || !bgp().sources().stream().allMatch(bgp()::isExported);
     }
 
     @Override
@@ -173,6 +174,9 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         }
         if (bgp.vips().stream().anyMatch(vip -> vip.isAnnounced() || bgp.isExported(vip))) {
             return Optional.of("BIRD still announces VIPs: see 'birdc show route'");
+        }
+        if (bgp.sources().stream().anyMatch(source -> source.isAnnounced() || bgp.isExported(source))) {
+            return Optional.of("BIRD still announces source prefixes: see 'birdc show route'");
         }
         return !hasVrrpSocket && bgp.vips().isEmpty() && hasVips()
                 ? Optional.of("this host still has the VIPs, and neither keepalived nor :bgp moves them")

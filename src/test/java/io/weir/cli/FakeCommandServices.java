@@ -258,10 +258,13 @@ public final class FakeCommandServices implements CommandServices {
 
     public String token = "";
 
+    /** The inviting node's keyring and file, separated by NUL; empty if that node cannot be reached. */
+    public Optional<String> welcome = Optional.empty();
+
     @Override
     public String join(String node, String token) {
         this.token = token;
-        throw new CommandFailure(ExitCode.FAILED, "cannot reach " + node);
+        return welcome.orElseThrow(() -> new CommandFailure(ExitCode.FAILED, "cannot reach " + node));
     }
 
     @Override

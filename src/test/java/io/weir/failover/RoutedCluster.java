@@ -43,37 +43,68 @@ public final class RoutedCluster implements AutoCloseable {
             Path.of(System.getProperty("weir.root", "."), "cluster-config", "bird-router.conf");
 
     private final Rack rack;
-    private final String mode;
     private final Path files;
     private final List<BackgroundProcess> others = new ArrayList<>();
     private final Map<Place, BackgroundProcess> daemons = new ConcurrentHashMap<>();
     private final Map<Place, BackgroundProcess> birds = new ConcurrentHashMap<>();
+    private Layout layout = Layout.DIRECT_RETURN;
 
-    /** Sets up the cluster. {@code mode} is the forwarding mode that is passed to {@code weir setup}. */
-    public RoutedCluster(String prefix, int hosts, String mode) throws IOException {
+    /** How the nodes forward. */
+    public enum Layout {
+        DIRECT_RETURN,
+        /** Full NAT from each node's address in the backends' network. */
+        HOST_SOURCES,
+        /** Full NAT from addresses in :source-networks, which the nodes announce to the backends' gateway. */
+        ROUTED_SOURCES
+    }
+
+    public RoutedCluster(String prefix, int hosts, Layout layout) throws IOException {
         Leftovers.ofTheDead(prefix);
-        this.mode = mode;
         this.files = Files.createTempDirectory(Leftovers.ownName(prefix) + "-");
         this.rack = new Rack(prefix, hosts);
         try {
             rack.route();
-            rack.places().forEach(this::setUp);
+            setUp(layout);
             others.add(bird(Rack.ROUTER, ROUTER.toAbsolutePath()));
             for (String backend : List.of(Rack.BACKEND, Rack.SECOND_BACKEND)) {
                 others.add(DrillServer.start(rack, backend));
-            }
-            if (mode.equals("dsr")) {
-                String file = configuration(Place.ONE).toString();
-                for (String proxy : List.of("web", "web-v6")) {
-                    String script = runInProcess(Place.ONE, "backend", proxy, "-c", file)
-                            .split("# The same at each boot")[0];
-                    List.of(Rack.BACKEND, Rack.SECOND_BACKEND).forEach(backend -> rack.in(backend, script));
-                }
             }
         } catch (RuntimeException failed) {
             close();
             throw failed;
         }
+    }
+
+    private void setUp(Layout wanted) {
+        layout = wanted;
+        rack.places().forEach(this::setUp);
+        List<String> backends = List.of(Rack.BACKEND, Rack.SECOND_BACKEND);
+        if (layout == Layout.DIRECT_RETURN) {
+            String file = configuration(Place.ONE).toString();
+            for (String proxy : List.of("web", "web-v6")) {
+                String script =
+                        runInProcess(Place.ONE, "backend", proxy, "-c", file).split("# The same at each boot")[0];
+                backends.forEach(backend -> rack.in(backend, script));
+            }
+        } else if (layout == Layout.ROUTED_SOURCES) {
+            // The backends share a switch with the nodes, and a redirect would tie their replies to one node.
+            backends.forEach(backend -> rack.in(
+                    backend,
+                    "sysctl -qw net.ipv4.conf.all.accept_redirects=0 net.ipv4.conf.eth0.accept_redirects=0"
+                            + " net.ipv6.conf.eth0.accept_redirects=0"));
+        }
+    }
+
+    /** Sets the running nodes up for another layout, and reloads them and their BIRDs. */
+    public void change(Layout wanted) {
+        setUp(wanted);
+        daemons.keySet().forEach(place -> {
+            rack.in(place.role(), "birdc -s " + home(place.role()).resolve("bird.ctl") + " configure");
+            String answer = api(place, "POST", "reload");
+            if (!answer.contains("\"success\":true")) {
+                throw new IllegalStateException("the reload failed: " + answer);
+            }
+        });
     }
 
     public Rack rack() {
@@ -102,11 +133,18 @@ public final class RoutedCluster implements AutoCloseable {
                 .map(other -> " --peer " + other.address())
                 .collect(Collectors.joining());
         rack.in(place.role(), "sysctl -qw net.ipv4.ip_forward=0 net.ipv6.conf.all.forwarding=0");
+        String mode = switch (layout) {
+            case DIRECT_RETURN -> "dsr";
+            case HOST_SOURCES -> "full-nat";
+            case ROUTED_SOURCES ->
+                "full-nat --source-address %s/28 --source-address %s/64".formatted(source(place), source6(place));
+        };
+        String gateways = layout == Layout.ROUTED_SOURCES ? " --bgp " + Rack.GATEWAY + " --bgp " + Rack.GATEWAY6 : "";
         runInProcess(
                 place,
                 ("setup --yes --mode %s --etc %s --vip %s --vip %s --port %d -t 10.0.0.1 -t 10.0.0.2 -t 2001:db8:1::1 -t 2001:db8:1::2"
                                 + " --bgp 192.0.2.1 --bgp 2001:db8::1%s")
-                        .formatted(mode, home, Rack.VIP, Rack.VIP6, Rack.PORT, peers)
+                        .formatted(mode, home, Rack.VIP, Rack.VIP6, Rack.PORT, gateways + peers)
                         .split(" "));
         edit(
                 place,
@@ -117,6 +155,15 @@ public final class RoutedCluster implements AutoCloseable {
                                 "} :metrics {:enabled true} :pin-path \"" + pins(place) + "\"")
                         .replace(":cluster {", ":cluster {:node-id \"" + place.role() + "\" ")
                         .replace(":bgp {", ":bgp {:control-socket \"" + home.resolve("bird.ctl") + "\" "));
+    }
+
+    /** The node's IPv4 source address in {@link Layout#ROUTED_SOURCES}. */
+    public static String source(Place place) {
+        return "10.9.0." + (place.ordinal() + 1);
+    }
+
+    private static String source6(Place place) {
+        return "2001:db8:9::" + (place.ordinal() + 1);
     }
 
     public void edit(Place place, UnaryOperator<String> change) {
@@ -226,7 +273,7 @@ public final class RoutedCluster implements AutoCloseable {
         return rack.in(place.role(), "curl -sS -X " + method + " http://127.0.0.1:8081/api/v1/" + path);
     }
 
-    /** Waits until the router sends both VIPs to exactly these nodes. */
+    /** Waits until the router sends both VIPs to exactly these nodes, and also the replies to routed sources. */
     public void awaitRoutes(Place... places) {
         List<String> wanted = Stream.of(places)
                 .map(place -> place.address().substring("10.0.0.".length()))
@@ -236,6 +283,21 @@ public final class RoutedCluster implements AutoCloseable {
                 "the router has the next hops " + wanted,
                 () -> nextHops("-4", Rack.VIP).equals(wanted)
                         && nextHops("-6", Rack.VIP6).equals(wanted));
+        if (layout == Layout.ROUTED_SOURCES) {
+            await(
+                    "the router sends replies to " + wanted,
+                    () -> nextHops("-4", "10.9.0.0/28").equals(wanted)
+                            && nextHops("-6", "2001:db8:9::/64").equals(wanted)
+                            && rack.places().stream()
+                                    .allMatch(place ->
+                                            hasHostRoutes(place, List.of(places).contains(place))));
+        }
+    }
+
+    private boolean hasHostRoutes(Place place, boolean isActive) {
+        List<String> own = isActive ? List.of(place.address().substring("10.0.0.".length())) : List.of();
+        return nextHops("-4", source(place)).equals(own)
+                && nextHops("-6", source6(place)).equals(own);
     }
 
     private List<String> nextHops(String family, String vip) {

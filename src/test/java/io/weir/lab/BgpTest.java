@@ -5,6 +5,9 @@ import static io.weir.failover.Rack.Place.FOUR;
 import static io.weir.failover.Rack.Place.ONE;
 import static io.weir.failover.Rack.Place.THREE;
 import static io.weir.failover.Rack.Place.TWO;
+import static io.weir.failover.RoutedCluster.Layout.DIRECT_RETURN;
+import static io.weir.failover.RoutedCluster.Layout.HOST_SOURCES;
+import static io.weir.failover.RoutedCluster.Layout.ROUTED_SOURCES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -14,24 +17,100 @@ import io.weir.failover.Outcome;
 import io.weir.failover.Rack;
 import io.weir.failover.Rack.Place;
 import io.weir.failover.RoutedCluster;
+import io.weir.failover.RoutedCluster.Layout;
 import io.weir.testing.LabTest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /** Tests an active-active cluster whose nodes announce their VIPs to a router by BGP, using BIRD. */
 @LabTest
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class BgpTest {
 
     private static final String PREFIX = "weirbgp";
     private static final int CONNECTIONS = 200;
     private static final Duration WATCH = Duration.ofMillis(500);
 
+    /** The two nodes that the first two tests share. */
+    private @Nullable RoutedCluster pair;
+
+    @AfterAll
+    void closePair() {
+        if (pair != null) {
+            pair.close();
+            pair = null;
+        }
+    }
+
     @Test
+    @Order(1)
+    void full_NAT_connections_from_a_source_network_survive_the_standby_death_and_return_of_their_node()
+            throws Exception {
+        RoutedCluster cluster = started(ROUTED_SOURCES, 2, ONE, TWO);
+        pair = cluster;
+        try (CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
+            assertThat(serverSockets(cluster)).contains("10.9.0.1", "10.9.0.2", "2001:db8:9::1", "2001:db8:9::2");
+            assertThat(cluster.weir(ONE, "status"))
+                    .containsPattern("10.9.0.1/32 +yes")
+                    .containsPattern("2001:db8:9::/64 +yes")
+                    .containsPattern("router1 +192.0.2.1 +established +1")
+                    .containsPattern("router3 +10.0.0.254 +established +2");
+
+            assertThat(cluster.api(ONE, "POST", "standby")).contains("the VIPs have left it\"");
+            cluster.awaitRoutes(TWO);
+            allLive(client, CONNECTIONS);
+            cluster.api(ONE, "DELETE", "standby");
+            cluster.awaitRoutes(ONE, TWO);
+            allLive(client, CONNECTIONS);
+
+            cluster.awaitSync(ONE, TWO);
+            cluster.powerOff(TWO);
+            cluster.awaitRoutes(ONE);
+            allLive(client, CONNECTIONS);
+
+            cluster.rack().reconnect(TWO);
+            cluster.start(TWO);
+            cluster.awaitRoutes(ONE, TWO);
+            allLive(client, CONNECTIONS);
+            client.release();
+        } catch (RuntimeException | AssertionError failed) {
+            closePair(); // the next test starts its own nodes
+            throw failed;
+        }
+    }
+
+    /** Takes over the nodes of the first test, or starts them if that test has not passed. */
+    private RoutedCluster pairInDirectReturn() throws Exception {
+        RoutedCluster cluster = pair;
+        if (cluster == null) {
+            return started(DIRECT_RETURN, 2, ONE, TWO);
+        }
+        cluster.change(DIRECT_RETURN);
+        Await.until(
+                "the reload withdraws the source prefixes",
+                () -> Stream.of(ONE, TWO)
+                        .noneMatch(place -> cluster.rack()
+                                .in(place.role(), "ip route show table 179")
+                                .contains("10.9.0.")));
+        cluster.awaitRoutes(ONE, TWO);
+        pair = null;
+        return cluster;
+    }
+
+    @Test
+    @Order(2)
     void bgp_routes_are_withdrawn_on_standby_or_target_failure_but_not_when_weir_is_killed() throws Exception {
-        try (RoutedCluster cluster = started("dsr", 2, ONE, TWO);
+        try (RoutedCluster cluster = pairInDirectReturn();
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             assertThat(cluster.weir(ONE, "status"))
                     .containsPattern("192.0.2.10 +yes")
@@ -82,7 +161,7 @@ class BgpTest {
     @Test
     @Tag("slow")
     void a_joining_node_gets_no_traffic_until_it_has_synchronized_the_connections_of_a_dead_peer() throws Exception {
-        try (RoutedCluster cluster = started("dsr", 3, ONE, TWO);
+        try (RoutedCluster cluster = started(DIRECT_RETURN, 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             drain(cluster, TWO);
             cluster.rack().cut(ONE);
@@ -95,7 +174,7 @@ class BgpTest {
     @Test
     @Tag("slow")
     void no_connection_out_of_10000_is_lost_during_node_failures_joins_upgrades_and_a_drain() throws Exception {
-        try (RoutedCluster cluster = started("dsr", 4, ONE, TWO, THREE);
+        try (RoutedCluster cluster = started(DIRECT_RETURN, 4, ONE, TWO, THREE);
                 CheckingClient client = holding(cluster, 10_000, ONE, TWO, THREE)) {
             // A different table size makes the node copy its flows into new tables, as an upgrade does.
             cluster.edit(
@@ -119,14 +198,34 @@ class BgpTest {
 
     @Test
     @Tag("slow")
+    void no_full_NAT_connection_out_of_10000_is_lost_when_one_of_four_nodes_dies_and_returns() throws Exception {
+        try (RoutedCluster cluster = started(ROUTED_SOURCES, 4, ONE, TWO, THREE, FOUR);
+                CheckingClient client = holding(cluster, 10_000, ONE, TWO, THREE, FOUR)) {
+            long ofTwo = serverSockets(cluster)
+                    .lines()
+                    .filter(line -> line.matches(".*(10.9.0.2|2001:db8:9::2)]?:\\d+ *"))
+                    .count();
+            assertThat(ofTwo).isPositive();
+
+            cluster.powerOff(TWO);
+            cluster.awaitRoutes(ONE, THREE, FOUR);
+            Outcome outcome = allLive(client, 10_000);
+            cluster.rack().reconnect(TWO);
+            cluster.start(TWO);
+            cluster.awaitRoutes(ONE, TWO, THREE, FOUR);
+            allLive(client, 10_000);
+            Proof.say(
+                    "full NAT, four nodes: %,d of %,d connections survive the death and return of a node that began %,d",
+                    outcome.survivors(), outcome.total(), ofTwo);
+        }
+    }
+
+    @Test
+    @Tag("slow")
     void full_NAT_connections_survive_rerouting_while_the_node_that_opened_them_is_running() throws Exception {
-        try (RoutedCluster cluster = started("full-nat", 3, ONE, TWO);
+        try (RoutedCluster cluster = started(HOST_SOURCES, 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
-            long ofOne = cluster.rack()
-                    .in(
-                            Rack.BACKEND,
-                            "ss -Htn state established; nsenter --net="
-                                    + cluster.rack().path(Rack.SECOND_BACKEND) + " ss -Htn state established")
+            long ofOne = serverSockets(cluster)
                     .lines()
                     .filter(line -> line.matches(".*[.:]251]?:\\d+ *"))
                     .count();
@@ -152,7 +251,7 @@ class BgpTest {
     @Test
     @Tag("slow")
     void standby_is_refused_if_the_peer_lacks_a_target_that_has_open_connections() throws Exception {
-        try (RoutedCluster cluster = started("dsr", 2, ONE);
+        try (RoutedCluster cluster = started(DIRECT_RETURN, 2, ONE);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             client.hold(CONNECTIONS);
             cluster.edit(TWO, text -> text.replace("\"10.0.0.2\"", "\"10.0.0.3\""));
@@ -164,6 +263,13 @@ class BgpTest {
         }
     }
 
+    /** Lists the established connections of both servers. */
+    private static String serverSockets(RoutedCluster cluster) {
+        return cluster.rack().in(Rack.BACKEND, "ss -Htn state established")
+                + "\n"
+                + cluster.rack().in(Rack.SECOND_BACKEND, "ss -Htn state established");
+    }
+
     /**
      * Drains one of the two servers, so that the test detects lost flow records. Without its record, a connection to
      * the drained server would move to the other server and break.
@@ -173,8 +279,8 @@ class BgpTest {
                 .forEach(target -> cluster.weir(at, "drain", target, "--timeout", "600"));
     }
 
-    private static RoutedCluster started(String mode, int hosts, Place... first) throws Exception {
-        RoutedCluster cluster = new RoutedCluster(PREFIX, hosts, mode);
+    private static RoutedCluster started(Layout layout, int hosts, Place... first) throws Exception {
+        RoutedCluster cluster = new RoutedCluster(PREFIX, hosts, layout);
         try {
             together(Stream.of(first)
                     .<Runnable>map(place -> () -> cluster.start(place))

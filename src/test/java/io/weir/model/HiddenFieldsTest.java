@@ -49,7 +49,7 @@ class HiddenFieldsTest {
             {:proxies [{:name "web" :mode :full-nat :listen {:interfaces ["eth0"] :addresses ["192.0.2.1" "192.0.2.2"] :port 80}
                         :health-check {:type :http :method "HEAD" :proxy-protocol true}
                         :default-target {:host "a.example" :port 80 :name "a" :optional true}}]
-             :settings {:source-addresses ["10.0.0.9"] :bgp {:enabled true} :commands {"x" ["/bin/true"]} :revisions true
+             :settings {:source-addresses ["10.0.0.9"] :source-networks ["10.9.0.0/28"] :bgp {:enabled true} :commands {"x" ["/bin/true"]} :revisions true
                         :cluster {:bind-address :auto :keyring-file "/k"}}}
             """, "hidden.edn");
 

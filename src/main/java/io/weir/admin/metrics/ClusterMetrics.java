@@ -64,8 +64,8 @@ final class ClusterMetrics {
         MetricFamily announced = page.gauge("lb_vip_announced", "1 while Weir asks BIRD to announce the VIP.", "vip");
         MetricFamily up =
                 page.gauge("lb_bgp_session_up", "1 while the BGP session is established.", "session", "neighbor");
-        MetricFamily exported =
-                page.gauge("lb_bgp_exported_routes", "VIPs exported to the neighbor.", "session", "neighbor");
+        MetricFamily exported = page.gauge(
+                "lb_bgp_exported_routes", "VIPs and source prefixes exported to the neighbor.", "session", "neighbor");
         status.vips()
                 .forEach(vip -> announced.add(vip.isAnnounced(), vip.address().toString()));
         for (BgpStatus.Session session : status.sessions()) {

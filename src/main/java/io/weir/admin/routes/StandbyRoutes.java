@@ -2,6 +2,7 @@
 package io.weir.admin.routes;
 
 import io.weir.admin.ManagedNode;
+import io.weir.model.BgpStatus;
 import java.util.List;
 
 /** Routes that put the node into standby and back into service. */
@@ -11,11 +12,16 @@ record StandbyRoutes(ManagedNode node) {
     record StandbyView(boolean standby) {}
 
     /**
-     * Returns a warning if the node uses both BGP and full NAT. Backends then reply to source addresses that only this
-     * node has. So its connections still depend on this node after a peer has taken over the VIPs.
+     * Returns a warning if the node uses BGP and a source address outside the source networks. Replies to that address
+     * reach only this node. So its connections still depend on this node after a peer has taken over the VIPs.
      */
     private String fullNatWarning() {
-        return node.bgp().get().vips().isEmpty() || node.sources().get().isEmpty()
+        BgpStatus bgp = node.bgp().get();
+        boolean areAllRouted = node.sources().get().stream()
+                .flatMap(use -> use.address().stream())
+                .allMatch(address -> bgp.sources().stream()
+                        .anyMatch(source -> source.prefix().contains(address)));
+        return bgp.vips().isEmpty() || areAllRouted
                 ? ""
                 : "; but connections in full NAT that began here get their replies through this host, and end if it goes down";
     }

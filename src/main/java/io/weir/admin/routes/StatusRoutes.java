@@ -71,6 +71,7 @@ public final class StatusRoutes {
      * @param hellos nonzero counts of TLS hellos by outcome; at most 100 ms old
      * @param vips this node's VRRP roles, from keepalived
      * @param announcements the VIPs, if the node uses BGP
+     * @param sourceAnnouncements the source networks and this node's addresses in them, if the node uses BGP
      * @param bgpSessions BIRD's sessions
      * @param sources the source addresses that targets see instead of the clients'
      * @param obstacles host settings that block traffic, and how to fix them; at most 30 s old
@@ -95,6 +96,7 @@ public final class StatusRoutes {
             List<HelloView> hellos,
             List<VipView> vips,
             List<AnnouncementView> announcements,
+            List<SourceAnnouncementView> sourceAnnouncements,
             List<BgpStatus.Session> bgpSessions,
             List<SourceView> sources,
             List<String> obstacles,
@@ -155,6 +157,16 @@ public final class StatusRoutes {
         static AnnouncementView of(BgpStatus.Vip vip) {
             return new AnnouncementView(
                     vip.address().toString(), vip.isAnnounced(), vip.withheld().orElse(""));
+        }
+    }
+
+    /** @param why the reason why the prefix is not announced; empty if it is announced */
+    public record SourceAnnouncementView(String prefix, boolean announced, String why) {
+        static SourceAnnouncementView of(BgpStatus.Source source) {
+            return new SourceAnnouncementView(
+                    source.prefix().toString(),
+                    source.isAnnounced(),
+                    source.withheld().orElse(""));
         }
     }
 
@@ -226,6 +238,7 @@ public final class StatusRoutes {
                 hellos.get(),
                 vips(),
                 bgp.vips().stream().map(AnnouncementView::of).toList(),
+                bgp.sources().stream().map(SourceAnnouncementView::of).toList(),
                 bgp.sessions(),
                 sources.get().stream().map(SourceView::of).toList(),
                 obstacles(outages),

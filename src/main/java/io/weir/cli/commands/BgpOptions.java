@@ -3,8 +3,16 @@ package io.weir.cli.commands;
 
 import static io.weir.cli.CommandFailure.refuseIf;
 
+import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
 import io.weir.cli.setup.SetupQuestions;
+import io.weir.config.ConfigFile;
+import io.weir.config.setup.RoutedSources;
+import io.weir.config.setup.SetupException;
 import io.weir.config.setup.SetupRequest;
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress;
+import io.weir.model.Settings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -38,8 +46,15 @@ final class BgpOptions {
             description = "The routers' autonomous system (default: any other than the nodes')")
     private @Nullable Long routerAs;
 
-    /** @param morePeers the values of --peer after the first one */
-    Optional<SetupRequest.Peering> peering(List<String> morePeers) {
+    /**
+     * @param morePeers the values of --peer after the first one
+     * @param sources the values of --source-address
+     */
+    Optional<SetupRequest.Peering> peering(List<String> morePeers, List<String> sources) {
+        List<Cidr> networks = networks(sources);
+        refuseIf(
+                routers.isEmpty() && !networks.isEmpty(),
+                "--source-address with a prefix length is for BGP: write the address alone, or add --bgp ROUTER");
         refuseIf(
                 routers.isEmpty() && (as != null || routerAs != null || !morePeers.isEmpty()),
                 "--as, --router-as and a second --peer are for BGP: add --bgp ROUTER");
@@ -49,7 +64,39 @@ final class BgpOptions {
                         SetupQuestions.addresses("--bgp", routers),
                         number("--as", as).orElse(DEFAULT_AS),
                         number("--router-as", routerAs),
-                        SetupQuestions.addresses("--peer", morePeers)));
+                        SetupQuestions.addresses("--peer", morePeers),
+                        networks));
+    }
+
+    /** Returns the values of --source-address without their prefix lengths. */
+    static List<String> addresses(List<String> sources) {
+        return sources.stream().map(word -> word.replaceFirst("/.*", "")).toList();
+    }
+
+    /** Returns the values of --source-address for a node that joins the cluster of the node with this file. */
+    static List<String> joiningSources(String ofPeer, List<IpAddress> own) {
+        Settings peer = ofPeer.contains(":source-networks")
+                ? ConfigFile.parse(ofPeer, "the inviting node's file").settings()
+                : Settings.DEFAULT;
+        try {
+            return RoutedSources.ofJoiningNode(peer, own);
+        } catch (SetupException refused) {
+            throw CommandFailure.usage(String.valueOf(refused.getMessage()));
+        }
+    }
+
+    private static List<Cidr> networks(List<String> sources) {
+        try {
+            return Settings.DEFAULT
+                    .withSourceNetworks(sources.stream()
+                            .filter(word -> word.contains("/"))
+                            .map(Cidr::parse)
+                            .distinct()
+                            .toList())
+                    .sourceNetworks();
+        } catch (IllegalArgumentException invalid) {
+            throw new CommandFailure(ExitCode.USAGE, "--source-address: " + invalid.getMessage());
+        }
     }
 
     private static Optional<Long> number(String option, @Nullable Long number) {

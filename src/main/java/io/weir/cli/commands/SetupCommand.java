@@ -98,7 +98,8 @@ final class SetupCommand extends Subcommand {
             paramLabel = "ADDRESS",
             description =
                     "With full-nat, the source address that backends see; repeatable (default: the VIP, or this host's "
-                            + "address)")
+                            + "address). With --bgp, write this node's address in an unused prefix, as in 10.9.0.1/28, so that "
+                            + "connections survive the node")
     private List<String> sources = new ArrayList<>();
 
     @Option(names = "--unicast", description = "Send VRRP to the peer's address, for networks without multicast")
@@ -173,8 +174,8 @@ final class SetupCommand extends Subcommand {
                                 name(),
                                 unicast,
                                 mode(),
-                                sources,
-                                bgp.peering(peers.stream().skip(1).toList())),
+                                BgpOptions.addresses(sources),
+                                bgp.peering(peers.stream().skip(1).toList(), sources)),
                         options())
                 .setup(draft -> new SetupFiles(etc, draft).requireValid(services()));
         return shared ? setup.shared() : setup;
@@ -254,22 +255,29 @@ final class SetupCommand extends Subcommand {
     private int join() {
         if (join == null
                 || !token.isGiven()
-                || hasOptionsOtherThan("join|token|token-file|" + (from == null ? "interface" : "from"))) {
+                || hasOptionsOtherThan(
+                        "join|token|token-file|" + (from == null ? "interface|source-address" : "from"))) {
             throw CommandFailure.usage(
-                    "--join needs --token or --token-file, and otherwise accepts only --interface or --from: 'weir cluster invite' on a node of the cluster prints the command");
+                    "--join needs --token or --token-file, and otherwise accepts only --interface and --source-address, or --from: 'weir cluster invite' on a node of the cluster prints the command");
         }
         // Read this host's files first, so that an unreadable file does not waste the single-use token.
         Optional<Switchover> switchover = Optional.ofNullable(from)
                 .map(file -> new Switchover(services(), Switchover.read(services(), file, Optional.empty()), etc));
+        List<IpAddress> ownSources = SetupQuestions.addresses("--source-address", BgpOptions.addresses(sources));
         String[] welcome = services().join(join, token.read()).split("\0", 2);
         if (switchover.isPresent()) {
             SetupFiles files = switchover.get().filesForJoining(welcome[1], welcome[0]);
             files.requireValid(services());
             return write(files, switchover.get().stepsAfterJoining());
         }
-        Optional<Setup> setup = Setup.optionsIn(welcome[1]).flatMap(options -> setupFromOptions(options));
+        List<String> routed = BgpOptions.joiningSources(welcome[1], ownSources);
+        Optional<Setup> setup = Setup.optionsIn(welcome[1]).flatMap(options -> setupFromOptions(options, routed));
         SetupFiles files = new SetupFiles(
-                etc, setup.map(own -> own.configuration(welcome[1])).orElse(welcome[1]), setup, welcome[0]);
+                etc,
+                setup.map(own -> own.configuration(welcome[1]))
+                        .orElseGet(() -> Setup.withSources(welcome[1], ownSources)),
+                setup,
+                welcome[0]);
         files.requireValid(services());
         return write(
                 files,
@@ -286,12 +294,13 @@ final class SetupCommand extends Subcommand {
      * Builds this host's setup from the {@code weir setup} options of the node that invited it into the cluster.
      * Returns empty for a third VRRP node, because setup can configure keepalived for only two nodes.
      */
-    private Optional<Setup> setupFromOptions(List<String> options) {
+    private Optional<Setup> setupFromOptions(List<String> options, List<String> routedSources) {
         SetupCommand first = new SetupCommand();
         new picocli.CommandLine(first).setExpandAtFiles(false).parseArgs(options.toArray(String[]::new));
         first.parent = parent;
         first.spec = spec;
         first.clients = clients;
+        first.sources.addAll(routedSources);
         services()
                 .network()
                 .addresses()
@@ -356,6 +365,7 @@ final class SetupCommand extends Subcommand {
                                         "and on the other host, unless it is already set up:",
                                         "  weir setup " + options + " --yes",
                                         restart)));
+        steps.addAll(setup.networkNotes());
         if (mode() == Mode.DSR) {
             steps.add("'weir backend PROXY' prints what each backend needs.");
         }

@@ -99,6 +99,9 @@ public final class Doctor {
         }
         if (desired.settings().bgp().enabled()) {
             check("BIRD", vips::announcements);
+            if (!desired.settings().sourceNetworks().isEmpty()) {
+                check("the source networks", () -> new ReplyRouteChecks(desired, network).examine());
+            }
         } else {
             check("addresses", () -> vips.addresses(isPrivileged));
         }

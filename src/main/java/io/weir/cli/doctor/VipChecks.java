@@ -8,11 +8,13 @@ import io.weir.config.setup.Network.Held;
 import io.weir.linux.KernelException;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.BgpStatus;
+import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
 import io.weir.node.bgp.Announcements;
 import io.weir.node.bgp.Bird;
+import io.weir.node.bgp.SourcePrefixes;
 import io.weir.node.host.Finding;
 import io.weir.node.host.Finding.Level;
 import io.weir.node.host.HeldVips;
@@ -82,12 +84,18 @@ public final class VipChecks {
 
     /** Checks that the VIPs are announced to routers by BGP. */
     public List<Finding> announcements() {
-        List<IpAddress> announced = new Announcements(desired.settings().pinPath()).vips();
+        List<Cidr> sources = SourcePrefixes.of(desired);
+        List<IpAddress> announced = new Announcements(desired.settings().pinPath())
+                .prefixes().stream()
+                        .filter(prefix -> prefix.equals(Cidr.of(prefix.address())) && !sources.contains(prefix))
+                        .map(Cidr::address)
+                        .toList();
         BgpStatus status = Bird.status(
                 desired.settings().bgp(),
                 announced.stream()
                         .map(vip -> new BgpStatus.Vip(vip, Optional.empty()))
-                        .toList());
+                        .toList(),
+                List.of());
         boolean isExported = !announced.isEmpty() && status.vips().stream().allMatch(status::isExported);
         List<Finding> findings =
                 new ArrayList<>(Finding.of(isExported ? Level.WARNING : Level.PROBLEM, status.outages()));

@@ -10,10 +10,11 @@ import io.weir.cli.doctor.PinnedStatus;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.host.DataPathLocations;
+import io.weir.model.BgpStatus;
 import io.weir.model.Change;
+import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.Flow;
-import io.weir.model.IpAddress;
 import io.weir.model.TranslatedSource;
 import io.weir.node.bgp.Announcements;
 import io.weir.node.host.HeldVips;
@@ -94,11 +95,11 @@ record LocalPins(Path pinPath) implements PinnedNode {
                     + "), and their connections would end with the data path: run 'weir standby' or stop keepalived first, so that they"
                     + " continue on another node; --force ends them");
         }
-        List<IpAddress> announced = new Announcements(pinPath).vips();
+        List<Cidr> announced = new Announcements(pinPath).prefixes();
         if (!announced.isEmpty()) {
             throw new IllegalStateException(
                     "this host announces VIPs by BGP ("
-                            + announced.stream().map(IpAddress::toString).collect(Collectors.joining(", "))
+                            + announced.stream().map(BgpStatus.Session::text).collect(Collectors.joining(", "))
                             + "), and their packets would be lost with the data path: run 'weir standby' first; --force withdraws them");
         }
     }

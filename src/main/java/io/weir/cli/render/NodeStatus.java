@@ -167,7 +167,12 @@ public record NodeStatus(
         new Table("VIP", "ANNOUNCED", "WHY")
                 .rows(node.announcements(), row -> List.of(row.vip(), row.announced() ? "yes" : "no", row.why()))
                 .printSection(out);
-        new Table("BGP SESSION", "NEIGHBOUR", "STATE", "VIPS")
+        new Table("SOURCE PREFIX", "ANNOUNCED", "WHY")
+                .rows(
+                        node.sourceAnnouncements(),
+                        row -> List.of(row.prefix(), row.announced() ? "yes" : "no", row.why()))
+                .printSection(out);
+        new Table("BGP SESSION", "NEIGHBOUR", "STATE", "ROUTES")
                 .rows(
                         node.bgpSessions(),
                         row -> List.of(

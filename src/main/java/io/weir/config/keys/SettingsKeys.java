@@ -4,6 +4,7 @@ import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Restart;
 import io.weir.config.schema.Structure;
+import io.weir.model.Cidr;
 import io.weir.model.ControlPlane;
 import io.weir.model.ControlPlane.Drains;
 import io.weir.model.ControlPlane.HealthChecks;
@@ -29,6 +30,19 @@ public final class SettingsKeys {
                                     ? Optional.of(words)
                                     : value.refuse(PROGRAM_HINT)),
             "write a map such as {\"NAME\" [\"/usr/local/bin/check\"]}");
+
+    private static final String NETWORKS_HINT = "write a vector of prefixes such as [\"10.9.0.0/28\"]";
+
+    private static final Kind<List<Cidr>> SOURCE_NETWORKS = Kind.vectorOf(
+                    Kind.parsed(Cidr::parse, "write a prefix as a string"), NETWORKS_HINT)
+            .checked((value, networks) -> {
+                try {
+                    return Optional.of(
+                            Settings.DEFAULT.withSourceNetworks(networks).sourceNetworks());
+                } catch (IllegalArgumentException refused) {
+                    return value.refuse(String.valueOf(refused.getMessage()));
+                }
+            });
 
     public static final Structure<Settings> STRUCTURE = Structure.of(
                     "settings are a map", Settings.DEFAULT, SettingsKeys::read)
@@ -70,6 +84,14 @@ public final class SettingsKeys {
                                 ProxyKeys.SOURCE_ADDRESSES,
                                 "`:auto`",
                                 all -> Optional.of(all.sourceAddresses()).filter(some -> !some.isEmpty()))
+                        .orElse(List.of()))
+                .withSourceNetworks(keys.key(
+                                "source-networks",
+                                "with `:bgp`, unused prefixes that contain the source addresses of all nodes; connections from them survive their node")
+                        .maybe(
+                                SOURCE_NETWORKS,
+                                "none",
+                                all -> Optional.of(all.sourceNetworks()).filter(some -> !some.isEmpty()))
                         .orElse(List.of()))
                 .withBgp(keys.key("bgp", "").optional(ControlKeys.BGP, Settings::bgp))
                 .withCommands(keys.key(

@@ -1,6 +1,5 @@
 package io.weir.config.lint;
 
-import io.weir.model.OnIdle;
 import io.weir.config.edn.ConfigFinding;
 import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
@@ -16,6 +15,7 @@ import io.weir.model.Group;
 import io.weir.model.HealthCheck;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
+import io.weir.model.OnIdle;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
@@ -67,6 +67,7 @@ public final class IneffectiveSettings {
         found.forEachProxy(found::helloKeys);
         found.forEachProxy(found::sourceKeys);
         found.commonSourceAddresses();
+        found.sourceNetworks();
         found.forEachProxy(found::localClients);
         found.forEachProxy(found::poolKeys);
         found.origins();
@@ -226,7 +227,8 @@ public final class IneffectiveSettings {
                     Paths.key(path, "announce"),
                     "does nothing without the listener's :address and :bgp {:enabled true} in the settings");
         }
-        if (proxy.option(ProxyOption.ON_IDLE) == OnIdle.RESET && !proxy.listen().protocols().contains(Protocol.TCP)) {
+        if (proxy.option(ProxyOption.ON_IDLE) == OnIdle.RESET
+                && !proxy.listen().protocols().contains(Protocol.TCP)) {
             warn(Paths.key(path, "on-idle"), "does nothing without TCP; UDP flows end after :udp-timeout-sec");
         }
         if (proxy.option(ProxyOption.HAIRPIN) && proxy.directReturn().isPresent()) {
@@ -241,6 +243,17 @@ public final class IneffectiveSettings {
         if (!desired.settings().sourceAddresses().isEmpty()
                 && desired.proxies().stream().noneMatch(Proxy::translatesSource)) {
             warn("settings.source-addresses", NO_SOURCE);
+        }
+    }
+
+    private void sourceNetworks() {
+        if (desired.settings().sourceNetworks().isEmpty()) {
+            return;
+        }
+        if (!desired.settings().bgp().enabled()) {
+            warn("settings.source-networks", "does nothing without :bgp {:enabled true}");
+        } else if (!desired.proxies().isEmpty() && desired.proxies().stream().noneMatch(Proxy::translatesSource)) {
+            warn("settings.source-networks", "does nothing without :mode :full-nat or :hairpin true");
         }
     }
 

@@ -13,7 +13,7 @@ final class BirdDraft {
     private BirdDraft() {}
 
     /** @param own a unique address of this host, from which the router id is derived */
-    static String of(SetupRequest.Peering peering, IpAddress own) {
+    static String of(SetupRequest.Peering peering, IpAddress own, RoutedSources sources) {
         byte[] bytes = own.bytes();
         StringBuilder text = new StringBuilder("""
                 # BIRD for Weir, written by `weir setup`.
@@ -60,13 +60,14 @@ final class BirdDraft {
 
                 protocol bgp router%d from routers {
                     neighbor %s %s;
-                    %s { import none; export where source = RTS_INHERIT; next hop self; };
+                    %s { import none; export where source = RTS_INHERIT%s; next hop self; };
                 }
                 """.formatted(
                         routers.indexOf(router) + 1,
                         router,
                         peering.routerAs().map(as -> "as " + as).orElse("external"),
-                        channel(router.family()))));
+                        channel(router.family()),
+                        sources.exportCondition(router))));
         return text.toString();
     }
 

@@ -39,6 +39,7 @@ final class ConfigurationDraft {
                                         ? "\n  ;; The proxies and checks of this file are the first revision; `weir history` has the present one.\n  :revisions true"
                                         : "")
                                 + ownSources(request, place)
+                                + sourceNetworks(request)
                                 + vipKeys(request)
                                 + cluster(request, place, options));
     }
@@ -108,12 +109,20 @@ final class ConfigurationDraft {
                         .toList());
     }
 
-    private static String sourcesKey(String indent, List<IpAddress> sources) {
-        return sources.isEmpty()
+    private static String sourceNetworks(SetupRequest request) {
+        return vector(
+                "\n  ;; The same on all nodes, while each has its own :source-addresses in it.\n  :source-networks",
+                request.sourceNetworks());
+    }
+
+    static String sourcesKey(String indent, List<IpAddress> sources) {
+        return vector(indent + ":source-addresses", sources);
+    }
+
+    private static String vector(String key, List<?> values) {
+        return values.isEmpty()
                 ? ""
-                : sources.stream()
-                        .map(source -> "\"" + source + "\"")
-                        .collect(Collectors.joining(" ", indent + ":source-addresses [", "]"));
+                : values.stream().map(value -> "\"" + value + "\"").collect(Collectors.joining(" ", key + " [", "]"));
     }
 
     /**

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * @param clients the client-facing interface of each VIP
  * @param own this host's address for traffic to its peer; empty without a peer
  * @param gateways the backends' default gateways, each with this host's address in the same network
- * @param sources the requested source addresses other than VIPs, each with this host's address in the same network
+ * @param sources the requested source addresses other than VIPs and routed ones, each with this host's address in the same network
  * @param hairpins the VIPs whose clients are on the same link as the backends
  * @param routed the VIPs that have a backend behind a router
  * @param routerId with BGP, an address of this host, preferably IPv4
@@ -129,14 +129,16 @@ record InterfacePlacement(
                         source
                                 + " stays with this host: --source-address is an address that moves between the load balancers");
             }
-            if (!request.vips().contains(source)) {
+            if (!request.vips().contains(source)
+                    && request.sourceNetworks().stream().noneMatch(prefix -> prefix.contains(source))) {
                 sources.put(
                         source,
                         inNetworkOf(source, network)
-                                .orElseThrow(
-                                        () -> new SetupException(
-                                                "the source address " + source
-                                                        + " is not in any network of this host: name a free address in the backends' network")));
+                                .orElseThrow(() -> new SetupException("the source address " + source
+                                        + " is not in any network of this host: name a free address in the backends' network"
+                                        + (request.peering().isPresent()
+                                                ? ", or add the length of a prefix that BGP routes to the nodes, as in 10.9.0.1/28"
+                                                : ""))));
             }
         }
         return sources;

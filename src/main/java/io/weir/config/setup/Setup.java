@@ -17,6 +17,7 @@ public final class Setup {
     private final SetupRequest request;
     private final InterfacePlacement place;
     private final Network network;
+    private final RoutedSources routedSources;
     private final boolean isShared;
 
     private Setup(SetupRequest request, InterfacePlacement place, Network network, boolean isShared) {
@@ -24,6 +25,7 @@ public final class Setup {
         this.request = request;
         this.place = place;
         this.network = network;
+        this.routedSources = new RoutedSources(request, place, network);
     }
 
     /** Plans the setup. Throws {@link SetupException} if the request is inconsistent or does not fit this host. */
@@ -42,8 +44,22 @@ public final class Setup {
 
     /** Adapts a peer's configuration file to this host, by replacing the host-specific source addresses. */
     public String configuration(String ofPeer) {
-        String own = ConfigurationDraft.ownSources(request, place).strip();
-        return own.isEmpty() ? ofPeer : ofPeer.replaceFirst(":source-addresses \\[[^]]*]", own);
+        return withSourcesKey(
+                ofPeer, ConfigurationDraft.ownSources(request, place).strip());
+    }
+
+    /** Adapts a peer's hand-written configuration file. Without addresses, the file stays as it is. */
+    public static String withSources(String ofPeer, List<IpAddress> own) {
+        return withSourcesKey(ofPeer, ConfigurationDraft.sourcesKey("", own));
+    }
+
+    private static String withSourcesKey(String ofPeer, String key) {
+        return key.isEmpty() ? ofPeer : ofPeer.replaceAll(":source-addresses\\s*\\[[^]]*]", key);
+    }
+
+    /** Returns what the network must provide for BGP in full NAT, as lines for the operator. */
+    public List<String> networkNotes() {
+        return routedSources.notes();
     }
 
     /**
@@ -71,7 +87,7 @@ public final class Setup {
     /** The text of {@code bird.conf}; empty without BGP. */
     public Optional<String> bird() {
         return request.peering()
-                .map(peering -> BirdDraft.of(peering, place.routerId().orElseThrow()));
+                .map(peering -> BirdDraft.of(peering, place.routerId().orElseThrow(), routedSources));
     }
 
     /**
@@ -121,9 +137,10 @@ public final class Setup {
     /** Returns the {@code weir setup} options to run on the peer. Interface names are omitted, as they may differ. */
     public Optional<String> optionsOfPeer() {
         return place.own()
-                .map(own -> options(
-                        Stream.concat(Stream.of(own), request.peers().stream().skip(1))
-                                .toList()));
+                .map(own -> options(Stream.concat(
+                                        Stream.of(own), request.peers().stream().skip(1))
+                                .toList())
+                        + RoutedSources.placeholders(request.sourceNetworks()));
     }
 
     private String options(List<IpAddress> peers) {

@@ -1,5 +1,6 @@
 package io.weir.config.setup;
 
+import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
@@ -42,8 +43,18 @@ public record SetupRequest(
      * @param as this host's AS number
      * @param routerAs the routers' AS number; empty to accept any other AS
      * @param morePeers the load balancers besides this host and its peer
+     * @param sourceNetworks the prefixes that contain the source addresses of all nodes, and are announced by all
      */
-    public record Peering(List<IpAddress> routers, long as, Optional<Long> routerAs, List<IpAddress> morePeers) {}
+    public record Peering(
+            List<IpAddress> routers,
+            long as,
+            Optional<Long> routerAs,
+            List<IpAddress> morePeers,
+            List<Cidr> sourceNetworks) {}
+
+    List<Cidr> sourceNetworks() {
+        return peering.map(Peering::sourceNetworks).orElse(List.of());
+    }
 
     /** Whether the VIPs move between this host and its peer by VRRP. */
     public boolean isPair() {

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Adds and removes blackhole host routes in the calling thread's network namespace.
+ * Adds and removes blackhole routes in the calling thread's network namespace.
  *
  * @param metric a non-zero route metric that distinguishes this instance's routes from those of other instances
  */
@@ -36,20 +36,25 @@ public record BlackholeRoutes(int metric) {
     }
 
     /** Adds a route. An existing route is left unchanged, so that the kernel sends no change event. */
-    public void add(int table, byte[] address) {
-        change("adding a route", RTM_NEWROUTE, NetlinkMessage.NLM_F_CREATE | NLM_F_EXCL, table, address, Errno.EEXIST);
+    public void add(int table, byte[] address, int prefixLength) {
+        change(
+                "adding a route",
+                RTM_NEWROUTE,
+                NetlinkMessage.NLM_F_CREATE | NLM_F_EXCL,
+                table,
+                address,
+                prefixLength,
+                Errno.EEXIST);
     }
 
-    public void remove(int table, byte[] address) {
-        change("removing a route", RTM_DELROUTE, 0, table, address, Errno.ESRCH);
+    public void remove(int table, byte[] address, int prefixLength) {
+        change("removing a route", RTM_DELROUTE, 0, table, address, prefixLength, Errno.ESRCH);
     }
 
-    private void change(String operation, int type, int flags, int table, byte[] address, int ignoredErrno) {
+    private void change(
+            String operation, int type, int flags, int table, byte[] address, int prefixLength, int ignoredErrno) {
         NetlinkBody route = new NetlinkBody()
-                .numbers(
-                        Libc.family(address) | Byte.SIZE * address.length << 8,
-                        table | PROTOCOL << 8 | RTN_BLACKHOLE << 24,
-                        0)
+                .numbers(Libc.family(address) | prefixLength << 8, table | PROTOCOL << 8 | RTN_BLACKHOLE << 24, 0)
                 .put(RTA_DST, address)
                 .put(RTA_PRIORITY, metric);
         try (NetlinkSocket socket = NetlinkSocket.route()) {

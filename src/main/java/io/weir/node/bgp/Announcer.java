@@ -7,7 +7,9 @@ import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Announce;
 import io.weir.model.Bgp;
 import io.weir.model.BgpStatus;
+import io.weir.model.BgpStatus.Source;
 import io.weir.model.BgpStatus.Vip;
+import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
@@ -19,10 +21,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Announces or withdraws the VIPs according to readiness and target health, and polls BIRD's sessions. */
+/**
+ * Announces or withdraws the VIPs according to readiness and target health, and polls BIRD's sessions. The {@link
+ * SourcePrefixes} depend on readiness alone, because open connections need them whatever their targets' health.
+ */
 public final class Announcer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Announcer.class);
@@ -57,26 +63,39 @@ public final class Announcer implements AutoCloseable {
             update(routes.orElseThrow());
         } catch (RuntimeException failed) {
             String problem = "cannot pass the VIPs to BIRD, trying again: " + failed.getMessage();
-            status = new BgpStatus(status.vips(), status.sessions(), Optional.of(problem));
+            status = new BgpStatus(status.vips(), status.sources(), status.sessions(), Optional.of(problem));
         }
     }
 
     private void update(Announcements announcements) {
         Snapshot snapshot = snapshots.get();
         Bgp settings = snapshot.settings().map(Settings::bgp).orElse(Bgp.DEFAULT);
-        List<Vip> vips = settings.enabled() ? vips(snapshot, unready.get()) : List.of();
+        Optional<String> withheld = unready.get();
+        List<Vip> vips = settings.enabled() ? vips(snapshot, withheld) : List.of();
+        List<Source> sources = snapshot.desired().filter(_ -> settings.enabled()).stream()
+                .flatMap(desired -> SourcePrefixes.of(desired).stream())
+                .map(prefix -> new Source(prefix, withheld))
+                .toList();
+        // The sources come first, so that the reply to a client's first SYN already finds its way back to this node.
         announcements.set(
                 settings.routeTable(),
-                vips.stream().filter(Vip::isAnnounced).map(Vip::address).toList());
+                Stream.concat(
+                                sources.stream().filter(Source::isAnnounced).map(Source::prefix),
+                                vips.stream().filter(Vip::isAnnounced).map(vip -> Cidr.of(vip.address())))
+                        .toList());
+        sources.stream()
+                .filter(source -> !status.sources().contains(source))
+                .forEach(source -> LOG.info("the source prefix {} is {}", source.prefix(), state(source.withheld())));
         if (!vips.equals(status.vips())) {
             vips.stream()
                     .filter(vip -> !status.vips().contains(vip))
-                    .forEach(vip -> LOG.info(
-                            "the VIP {} is {}",
-                            vip.address(),
-                            vip.withheld().map(why -> "not announced: " + why).orElse("announced")));
+                    .forEach(vip -> LOG.info("the VIP {} is {}", vip.address(), state(vip.withheld())));
         }
-        status = settings.enabled() ? Bird.status(settings, vips) : BgpStatus.NONE;
+        status = settings.enabled() ? Bird.status(settings, vips, sources) : BgpStatus.NONE;
+    }
+
+    private static String state(Optional<String> withheld) {
+        return withheld.map(why -> "not announced: " + why).orElse("announced");
     }
 
     /**

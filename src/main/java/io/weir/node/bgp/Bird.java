@@ -4,7 +4,7 @@ package io.weir.node.bgp;
 import io.weir.model.Bgp;
 import io.weir.model.BgpStatus;
 import io.weir.model.BgpStatus.Session;
-import io.weir.model.IpAddress;
+import io.weir.model.Cidr;
 import java.io.BufferedReader;
 import java.io.EOFException;
 import java.io.IOException;
@@ -40,8 +40,8 @@ public final class Bird {
     /** Matches the start of a protocol's entry in BIRD's output. Only an entry's first line is not indented. */
     private static final Pattern PROTOCOL = Pattern.compile("(?m)^(?=\\S)");
 
-    /** The address of a host route, at the start of a line. */
-    private static final Pattern HOST_ROUTE = Pattern.compile("(?m)^([0-9.]+(?=/32 )|[0-9a-f:]+(?=/128 ))");
+    /** The prefix of a route, at the start of a line. */
+    private static final Pattern ROUTE = Pattern.compile("(?m)^[0-9a-f.:]+/\\d+(?= )");
 
     private static final Pattern BFD_PROTOCOL = Pattern.compile("(?m)^(\\S+) +BFD +\\S+ +up ");
 
@@ -50,21 +50,24 @@ public final class Bird {
 
     private Bird() {}
 
-    public static BgpStatus status(Bgp settings, List<BgpStatus.Vip> vips) {
+    public static BgpStatus status(Bgp settings, List<BgpStatus.Vip> vips, List<BgpStatus.Source> sources) {
         try {
-            return new BgpStatus(vips, sessions(settings.controlSocket()), Optional.empty());
+            List<Cidr> prefixes = sources.stream().map(BgpStatus.Source::prefix).toList();
+            return new BgpStatus(vips, sources, sessions(settings.controlSocket(), prefixes), Optional.empty());
         } catch (IOException failed) {
-            return new BgpStatus(vips, List.of(), Optional.ofNullable(failed.getMessage()));
+            return new BgpStatus(vips, sources, List.of(), Optional.ofNullable(failed.getMessage()));
         }
     }
 
     /** @throws IOException if BIRD cannot be queried; the message includes advice */
-    static List<Session> sessions(Path socket) throws IOException {
+    static List<Session> sessions(Path socket, List<Cidr> sources) throws IOException {
         return query(socket, bird -> {
             List<Session> sessions = new ArrayList<>();
             for (Session session : parse(bird.execute("show protocols all"))) {
                 List<String> exported = session.established()
-                        ? hosts(bird.execute("show route exported '" + session.name() + "' where dest = RTD_BLACKHOLE"))
+                        ? ownRoutes(
+                                bird.execute("show route exported '" + session.name() + "' where dest = RTD_BLACKHOLE"),
+                                sources)
                         : List.of();
                 sessions.add(
                         new Session(session.name(), session.neighbor(), session.state(), exported, session.error()));
@@ -161,11 +164,13 @@ public final class Bird {
         throw new EOFException("connection closed");
     }
 
-    static List<String> hosts(String routes) {
-        return HOST_ROUTE
-                .matcher(routes)
+    /** Returns the host routes and source prefixes in a list of routes. Other prefixes, such as aggregates, are not Weir's. */
+    static List<String> ownRoutes(String routes, List<Cidr> sources) {
+        return ROUTE.matcher(routes)
                 .results()
-                .map(route -> IpAddress.parse(route.group()).toString())
+                .map(route -> Cidr.parse(route.group()))
+                .filter(prefix -> prefix.equals(Cidr.of(prefix.address())) || sources.contains(prefix))
+                .map(Session::text)
                 .toList();
     }
 

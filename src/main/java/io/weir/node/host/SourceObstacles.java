@@ -2,10 +2,12 @@
 package io.weir.node.host;
 
 import io.weir.dataplane.host.RoutesToTargets;
+import io.weir.model.Cidr;
 import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import io.weir.model.SourceUse;
 import io.weir.model.SourceUse.Origin;
@@ -47,6 +49,7 @@ record SourceObstacles(
                         offLink(proxy, targets),
                         reachedFromVip(proxy, targets),
                         foreignTunnelSources(proxy),
+                        targetInSourceNetwork(proxy, targets),
                         uses(proxy, targets).flatMap(use -> unusable(use, proxy, targets).stream()))
                 .flatMap(lines -> lines.map(Finding::problem));
     }
@@ -94,6 +97,17 @@ record SourceObstacles(
                         + " is behind a router, so it cannot be reached by MAC address: write :encapsulation :ipip");
     }
 
+    /** Finds a target whose traffic the routers would send to the nodes, because these announce its address. */
+    private Stream<String> targetInSourceNetwork(Proxy proxy, Set<Endpoint> targets) {
+        return targets.stream()
+                .filter(target -> settings.bgp().enabled() && settings.isInSourceNetwork(target.address()))
+                .sorted()
+                .limit(1)
+                .map(
+                        target -> "the target " + target + " of " + proxy.name()
+                                + " lies in :source-networks, which BGP routes to the load balancers: write an unused prefix there");
+    }
+
     private Stream<SourceUse> uses(Proxy proxy, Set<Endpoint> targets) {
         return SourceUses.of(proxy, settings, new TreeSet<>(targets), host, routes).stream()
                 .filter(use -> use.address().isPresent());
@@ -137,11 +151,10 @@ record SourceObstacles(
         boolean hasPeer = settings.control().cluster().enabled()
                 || settings.control().vrrpNotifyFifo().isPresent();
         boolean isRouted = settings.bgp().enabled();
-        Stream<String> unshared = uses(proxy, targets)
-                .filter(use -> hasPeer && isRouted && use.origin() != Origin.LISTED)
-                .map(
-                        use -> "connections of " + proxy.name()
-                                + " end when routers send them to another node: write :source-addresses with an address that only this node has");
+        Stream<String> routed = uses(proxy, targets)
+                .filter(_ -> hasPeer && isRouted)
+                .flatMap(use -> riskWithBgp(use, proxy).stream())
+                .distinct();
         Stream<String> fixed = uses(proxy, targets)
                 .filter(use -> hasPeer
                         && !isRouted
@@ -150,8 +163,40 @@ record SourceObstacles(
                 .map(
                         use -> "the source address " + use.address().orElseThrow() + " of " + proxy.name()
                                 + " does not move with the VIP, so its connections end at a failover: write :source-addresses with an address that keepalived moves");
-        return Stream.of(fixed, unshared, missingHairpin(proxy, targets).stream())
+        return Stream.of(fixed, routed, missingHairpin(proxy, targets).stream())
                 .flatMap(lines -> lines.map(Finding::warning));
+    }
+
+    /** With BGP, a source address must belong to one node, and its replies must reach the others when that node is gone. */
+    private Optional<String> riskWithBgp(SourceUse use, Proxy proxy) {
+        if (use.origin() != Origin.LISTED) {
+            return Optional.of(
+                    "connections of " + proxy.name()
+                            + " end when routers send them to another node: write :source-addresses with an address that only this node has, in one of the :source-networks");
+        }
+        IpAddress address = use.address().orElseThrow();
+        String subject = "the source address " + address + " of " + proxy.name();
+        if (proxy.listen().addresses().contains(address)
+                || (settings.revisions()
+                        && proxy.option(ProxyOption.SOURCE_ADDRESSES).isPresent())) {
+            return Optional.of(
+                    subject
+                            + " is the same on all nodes, so handshakes fail if the reply reaches another node: write a different address in each node's :settings, and none in the proxy");
+        }
+        if (!settings.isInSourceNetwork(address)) {
+            return Optional.of(
+                    subject
+                            + " reaches only this node, so its connections end if this node dies: write :source-networks with an unused prefix, and give each node :source-addresses in it");
+        }
+        return host.networks().stream()
+                .filter(link -> !link.equals(Cidr.of(link.address())))
+                .filter(link -> settings.sourceNetworks().stream()
+                        .anyMatch(network -> network.contains(address)
+                                && (link.contains(address) || network.contains(link.address()))))
+                .findFirst()
+                .map(
+                        link -> "the source network of " + address + " overlaps " + link
+                                + ", whose hosts reach each other without a router: write an unused prefix in :source-networks");
     }
 
     private boolean isLeftBehindInFailover(SourceUse use, Set<Endpoint> targets, Optional<Set<IpAddress>> moving) {

@@ -9,6 +9,7 @@ import io.weir.cluster.revision.ConfigFrame;
 import io.weir.config.ConfigFile;
 import io.weir.config.SharedText;
 import io.weir.config.keys.PrefixFiles;
+import io.weir.config.setup.RoutedSources;
 import io.weir.engine.RefusedException;
 import io.weir.model.Change;
 import io.weir.model.Cluster;
@@ -192,7 +193,8 @@ public final class SharedConfiguration implements AutoCloseable {
                         new Cluster.Seed(self.host(), self.port()),
                         KEYRING);
         return "--join " + (self.port() == Cluster.DEFAULT.bindPort() ? self.host() : "'" + self + "'") + " --token "
-                + membership.orElseThrow().configs().invite(welcome.getBytes(StandardCharsets.UTF_8));
+                + membership.orElseThrow().configs().invite(welcome.getBytes(StandardCharsets.UTF_8))
+                + RoutedSources.placeholders(settings.sourceNetworks());
     }
 
     @Override

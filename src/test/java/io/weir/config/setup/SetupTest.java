@@ -229,7 +229,8 @@ class SetupTest {
                                 List.of(IpAddress.parse(router)),
                                 4_200_000_000L,
                                 Optional.of(65_000L),
-                                List.of(IpAddress.parse("10.0.0.253"))))),
+                                List.of(IpAddress.parse("10.0.0.253")),
+                                List.of()))),
                 new FirstHost());
     }
 

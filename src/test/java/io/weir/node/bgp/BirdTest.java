@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.model.BgpStatus;
 import io.weir.model.BgpStatus.Session;
+import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.Outage;
 import java.net.StandardProtocolFamily;
@@ -14,6 +15,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -49,22 +51,22 @@ class BirdTest {
     @Test
     void a_missing_or_hanging_BIRD_causes_an_error_with_advice(@TempDir Path directory) throws Exception {
         Path socket = directory.resolve("bird.ctl");
-        assertThatThrownBy(() -> Bird.sessions(socket)).hasMessageEndingWith("systemctl restart bird");
+        assertThatThrownBy(() -> Bird.sessions(socket, List.of())).hasMessageEndingWith("systemctl restart bird");
         try (ServerSocketChannel silent = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             silent.bind(UnixDomainSocketAddress.of(socket));
-            assertThatThrownBy(() -> Bird.sessions(socket)).hasMessageContaining("silent for 2 s");
+            assertThatThrownBy(() -> Bird.sessions(socket, List.of())).hasMessageContaining("silent for 2 s");
         }
     }
 
     @Test
     void a_down_bgp_session_or_an_unannounced_VIP_is_reported_as_an_outage() {
         List<BgpStatus.Vip> one = List.of(new BgpStatus.Vip(IpAddress.parse("192.0.2.10"), Optional.empty()));
-        Session exporting = new Session("spine", "10.0.0.254", "established", Bird.hosts("""
+        Session exporting = new Session("spine", "10.0.0.254", "established", Bird.ownRoutes("""
 Table master4:
 192.0.2.10/32        blackhole [vips_ipv4 10:00:00.000] * (10)
 10.0.0.0/8           blackhole [aggregate 10:00:00.000] * (200)
 2001:db8::/32        blackhole [aggregate 10:00:00.000] * (200)
-"""), "");
+""", List.of()), "");
 
         assertThat(exporting.exported()).containsExactly("192.0.2.10");
         assertThat(new BgpStatus(one, List.of(exporting), Optional.empty()).outages())
@@ -79,5 +81,29 @@ Table master4:
                     .asString()
                     .startsWith("BIRD does not announce the VIP 192.0.2.10");
         }
+    }
+
+    @Test
+    void a_source_prefix_that_no_router_has_learned_is_reported_as_an_outage() {
+        List<Cidr> prefixes = List.of(Cidr.parse("10.9.0.1/32"), Cidr.parse("10.9.0.0/28"));
+        List<BgpStatus.Source> sources = prefixes.stream()
+                .map(prefix -> new BgpStatus.Source(prefix, Optional.empty()))
+                .toList();
+        Function<String, List<Outage>> outages = routes -> new BgpStatus(
+                        List.of(),
+                        sources,
+                        List.of(new Session(
+                                "spine", "10.0.0.254", "established", Bird.ownRoutes(routes, prefixes), "")),
+                        Optional.empty())
+                .outages();
+        String host = "10.9.0.1/32          blackhole [vips_ipv4 10:00:00.000] * (10)\n";
+
+        assertThat(outages.apply(host + "10.9.0.0/28          blackhole [vips_ipv4 10:00:00.000] * (10)\n"))
+                .isEmpty();
+        assertThat(outages.apply(host))
+                .singleElement()
+                .extracting(Outage::text)
+                .asString()
+                .startsWith("BIRD does not announce the source prefix 10.9.0.0/28");
     }
 }

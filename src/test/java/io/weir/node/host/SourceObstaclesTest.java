@@ -19,6 +19,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the diagnosis of source address problems. The simulated host has the address 192.0.2.251 on eth0. One target is
@@ -35,6 +37,8 @@ class SourceObstaclesTest {
     private static final String FULL = ":mode :full-nat ";
     private static final String LISTED = FULL + ":source-addresses [\"192.0.2.81\"]";
     private static final String PAIR = ":vrrp-notify-fifo \"/run/weir/vrrp\"";
+
+    private static final String BGP = ":bgp {:enabled true} :cluster {:enabled true :keyring-file \"/k\"} ";
 
     private record Node(Desired desired, Endpoint target, HostAddresses host) {
 
@@ -144,6 +148,40 @@ class SourceObstaclesTest {
         assertThat(Node.of(LISTED, PAIR, FAR).risks(VIP, SPARE)).isEmpty();
         assertThat(Node.of(FULL, PAIR, NEAR).risks(VIP)).isEmpty();
         assertThat(Node.of(FULL, "", FAR).risks()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ''                             | ''                                                                 | end when routers send them to another node
+            ''                             | :source-addresses ["192.0.2.251"]                                  | end if this node dies
+            ''                             | :source-addresses ["10.9.1.1"] :source-networks ["10.9.0.0/28"]    | end if this node dies
+            ''                             | :source-addresses ["192.0.2.81"] :source-networks ["192.0.2.80/28"] | overlaps 192.0.2.0/24
+            ''                             | :source-addresses ["192.0.3.1"] :source-networks ["192.0.0.0/22"]  | overlaps 192.0.2.0/24
+            ''                             | :source-addresses ["192.0.2.80"]                                   | is the same on all nodes
+            :source-addresses ["10.9.0.1"] | :revisions true :source-networks ["10.9.0.0/28"]                   | is the same on all nodes
+            """)
+    void with_BGP_a_source_address_that_can_lose_connections_causes_a_warning(
+            String keys, String settings, String warning) {
+        assertThat(Node.of(FULL + keys, BGP + settings, FAR).risks())
+                .singleElement()
+                .asString()
+                .contains(warning);
+    }
+
+    @Test
+    void an_address_in_a_source_network_needs_no_interface_and_causes_no_warning() {
+        Node node = Node.of(FULL, BGP + ":source-addresses [\"10.9.0.1\"] :source-networks [\"10.9.0.0/28\"]", FAR);
+        assertThat(node.risks()).isEmpty();
+        assertThat(node.obstacles(true)).isEmpty();
+    }
+
+    @Test
+    void a_target_in_a_source_network_is_reported() {
+        assertThat(Node.of(FULL, BGP + ":source-networks [\"10.0.0.0/28\"]", FAR)
+                        .obstacles(true))
+                .singleElement()
+                .asString()
+                .startsWith("the target 10.0.0.1:80 of web lies in :source-networks");
     }
 
     @Test

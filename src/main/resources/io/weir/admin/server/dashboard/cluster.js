@@ -76,7 +76,7 @@ function announcement(vip) {
 
 function session(bgp) {
   const isUp = bgp.state === 'established';
-  return { title: `BGP ${bgp.name}`, state: bgp.state, tone: isUp ? 'good' : 'bad', detail: `${bgp.neighbor}: ${isUp ? plural(bgp.exported.length, 'VIP') : bgp.error}` };
+  return { title: `BGP ${bgp.name}`, state: bgp.state, tone: isUp ? 'good' : 'bad', detail: `${bgp.neighbor}: ${isUp ? plural(bgp.exported.length, 'route') : bgp.error}` };
 }
 
 function fillVip(element, vip) {

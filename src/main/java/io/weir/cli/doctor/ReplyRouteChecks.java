@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.doctor;
+
+import static io.weir.node.host.Finding.good;
+import static io.weir.node.host.Finding.problem;
+import static io.weir.node.host.Finding.warning;
+
+import io.weir.config.setup.Network;
+import io.weir.model.BgpStatus;
+import io.weir.model.Cidr;
+import io.weir.model.Desired;
+import io.weir.model.IpAddress;
+import io.weir.node.bgp.Announcements;
+import io.weir.node.bgp.Bird;
+import io.weir.node.bgp.SourcePrefixes;
+import io.weir.node.host.Finding;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Checks that BGP brings the targets' replies to the source networks in on the interface that leads to the targets. */
+record ReplyRouteChecks(Desired desired, Network network) {
+
+    List<Finding> examine() {
+        List<Cidr> announced = new Announcements(desired.settings().pinPath()).prefixes();
+        return examine(Bird.status(
+                desired.settings().bgp(),
+                List.of(),
+                SourcePrefixes.of(desired).stream()
+                        .filter(announced::contains)
+                        .map(prefix -> new BgpStatus.Source(prefix, Optional.empty()))
+                        .toList()));
+    }
+
+    List<Finding> examine(BgpStatus status) {
+        if (status.trouble().isPresent()) {
+            return List.of(); // the check of the VIPs reports it
+        }
+        return status.sources().stream()
+                .flatMap(source -> status.isExported(source)
+                        ? status.sessions().stream()
+                                .filter(session -> session.exports(source.prefix()))
+                                .map(session -> viaRouter(source.prefix(), session.neighbor()))
+                        : Stream.of(problem(source.notExported())))
+                .toList();
+    }
+
+    /** @param neighbor the router's address as BIRD prints it, which may end with a zone */
+    private Finding viaRouter(Cidr prefix, String neighbor) {
+        String[] parts = neighbor.split("%", 2);
+        Optional<String> arrival =
+                parts.length == 2 ? Optional.of(parts[1]) : network.interfaceTo(IpAddress.parse(neighbor));
+        return Backend.of(desired).stream()
+                .filter(backend -> backend.proxy().translatesSource()
+                        && backend.proxy().sourceAddresses(desired.settings()).stream()
+                                .anyMatch(prefix::contains)
+                        && backend.endpoint().address().family()
+                                == prefix.address().family())
+                .flatMap(backend -> backend.interfaceIn(network).stream())
+                .filter(name -> !arrival.equals(Optional.of(name)))
+                .findFirst()
+                .map(name -> warning(prefix + " is announced to " + neighbor + ", which is not on " + name
+                        + ", the interface to the backends. Connections whose replies come through that router stay"
+                        + " half open and are not replicated: export the prefix only to routers on " + name))
+                .orElse(good(prefix + " is announced to " + neighbor + " for the backends' replies"));
+    }
+}

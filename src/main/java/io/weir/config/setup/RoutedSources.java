@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.config.setup;
+
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress;
+import io.weir.model.Mode;
+import io.weir.model.Settings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Plans the source networks of a BGP setup in full NAT. The data path trusts a target's reply only if it arrives on the
+ * interface that leads to the target. So only the routers on that interface may learn the source networks.
+ */
+public final class RoutedSources {
+
+    private final SetupRequest request;
+    private final InterfacePlacement place;
+    private final Network network;
+
+    /** @throws SetupException if the replies to a source network could not reach this host */
+    RoutedSources(SetupRequest request, InterfacePlacement place, Network network) {
+        this.request = request;
+        this.place = place;
+        this.network = network;
+        request.sourceNetworks().forEach(this::requireRoutable);
+    }
+
+    private void requireRoutable(Cidr prefix) {
+        if (network.addresses().stream()
+                .filter(Network.Held::hasNeighbours)
+                .anyMatch(held -> held.network().contains(prefix.address()) || prefix.contains(held.address()))) {
+            throw new SetupException("the source network " + prefix
+                    + " overlaps a network of this host, but must be reached through a router: name an unused prefix");
+        }
+        Stream.concat(request.vips().stream(), request.targets().stream().map(target -> target.address()))
+                .filter(prefix::contains)
+                .findFirst()
+                .ifPresent(used -> {
+                    throw new SetupException(
+                            "the source network " + prefix + " contains " + used + ": name an unused prefix");
+                });
+        IpAddress.Family family = prefix.address().family();
+        String towardsTargets = targetInterfaces(family)
+                .findFirst()
+                .orElseThrow(() -> new SetupException(
+                        "no backend on another host has the address family of " + prefix + ": leave it out"));
+        if (routers(family).noneMatch(this::carriesReplies)) {
+            throw new SetupException("replies to " + prefix + " must arrive on " + towardsTargets
+                    + ", which leads to the backends: name their router on that interface with another --bgp");
+        }
+    }
+
+    private Stream<String> targetInterfaces(IpAddress.Family family) {
+        return request.targets().stream()
+                .filter(target -> target.address().family() == family)
+                .flatMap(target -> target.zone().or(() -> network.interfaceTo(target.address())).stream());
+    }
+
+    private Stream<IpAddress> routers(IpAddress.Family family) {
+        return request.peering().stream()
+                .flatMap(peering -> peering.routers().stream())
+                .filter(router -> router.family() == family);
+    }
+
+    private boolean carriesReplies(IpAddress router) {
+        Optional<String> link = network.interfaceTo(router);
+        return targetInterfaces(router.family()).anyMatch(name -> link.equals(Optional.of(name)));
+    }
+
+    /** Returns what BIRD's export condition for a router needs in addition; empty if the router gets all routes. */
+    String exportCondition(IpAddress router) {
+        String prefixes = request.sourceNetworks().stream()
+                .filter(prefix -> prefix.address().family() == router.family())
+                .map(prefix -> prefix + "+")
+                .collect(Collectors.joining(", "));
+        if (prefixes.isEmpty() || routers(router.family()).allMatch(this::carriesReplies)) {
+            return "";
+        }
+        if (!carriesReplies(router)) {
+            return " && net !~ [ " + prefixes + " ]";
+        }
+        boolean carriesClients = network.interfaceTo(router)
+                .filter(place.clients()::containsValue)
+                .isPresent();
+        return carriesClients ? "" : " && net ~ [ " + prefixes + " ]";
+    }
+
+    /** Returns what the operator must provide in the network, and a warning if connections would end with this node. */
+    List<String> notes() {
+        List<String> notes = new ArrayList<>();
+        for (Cidr prefix : request.sourceNetworks()) {
+            notes.addAll(List.of(
+                    "The network must provide, for " + prefix + ":",
+                    "  - "
+                            + routers(prefix.address().family())
+                                    .filter(this::carriesReplies)
+                                    .map(IpAddress::toString)
+                                    .collect(Collectors.joining(" and "))
+                            + " must accept this prefix and the host routes in it from every node",
+                    "  - the backends must reach it through a router, and must not follow ICMP redirects to a node",
+                    "  - each node needs an address of its own in it, and no other host may use it"));
+        }
+        boolean hasFixedSource = request.vips().stream()
+                .anyMatch(vip -> request.sourceNetworks().stream()
+                        .noneMatch(prefix -> prefix.address().family() == vip.family()));
+        if (hasFixedSource
+                && request.mode() == Mode.FULL_NAT
+                && request.peering().isPresent()
+                && request.peer().isPresent()) {
+            notes.add("warning: connections will end with the node that opened them. To keep them, give each node an"
+                    + " address of an unused prefix in each address family, as in --source-address 10.9.0.1/28");
+        }
+        return notes;
+    }
+
+    /** Returns the options that a further node needs, with a placeholder for each address; empty or with a space first. */
+    public static String placeholders(List<Cidr> networks) {
+        return networks.stream()
+                .map(prefix -> " --source-address ADDRESS/" + prefix.prefixLength())
+                .collect(Collectors.joining());
+    }
+
+    /**
+     * Checks the source addresses of a joining node against the inviting node's settings. Returns each address with the
+     * prefix length of its source network.
+     *
+     * @throws SetupException unless the node gets an address of its own in each family that has a source network
+     */
+    public static List<String> ofJoiningNode(Settings peer, List<IpAddress> own) {
+        String again = ". The token is used up, so run 'weir cluster invite' again";
+        for (Cidr prefix : peer.sourceNetworks()) {
+            if (own.stream().noneMatch(one -> one.family() == prefix.address().family())) {
+                throw new SetupException(
+                        "this node needs an address of its own in " + prefix + ": add --source-address" + again);
+            }
+        }
+        List<String> words = new ArrayList<>();
+        for (IpAddress address : own) {
+            Cidr prefix = peer.sourceNetworks().stream()
+                    .filter(candidate -> candidate.contains(address))
+                    .findFirst()
+                    .orElseThrow(() -> new SetupException(
+                            address + " is not in the cluster's :source-networks " + peer.sourceNetworks() + again));
+            if (peer.sourceAddresses().contains(address)) {
+                throw new SetupException(
+                        address + " is the inviting node's source address: name another one in " + prefix + again);
+            }
+            words.add(address + "/" + prefix.prefixLength());
+        }
+        return words;
+    }
+}

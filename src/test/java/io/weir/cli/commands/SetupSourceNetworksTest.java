@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.cli.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cli.ExitCode;
+import io.weir.cli.FakeCommandServices;
+import io.weir.config.ConfigFile;
+import io.weir.model.Cidr;
+import io.weir.model.IpAddress;
+import io.weir.model.Settings;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests {@code weir setup} for BGP in full NAT. The host has 192.0.2.1/24 on eth0, and 10.0.0.251/24 on eth1. */
+class SetupSourceNetworksTest {
+
+    private static final String NODE = "--mode full-nat --vip 203.0.113.80 --peer 10.0.0.252 ";
+    private static final String TWO_ARMS = NODE + "-t 10.0.0.1 --bgp 192.0.2.254 --bgp 10.0.0.254 ";
+
+    private final FakeCommandServices services = new FakeCommandServices();
+    private final StringWriter out = new StringWriter();
+
+    @TempDir
+    private Path etc;
+
+    private int setup(String options) {
+        PrintWriter writer = new PrintWriter(out, true);
+        return new Cli(services, writer, writer).run(("setup --yes --etc " + etc + " " + options).split(" +"));
+    }
+
+    private String written(String file) {
+        return services.written.getOrDefault(etc.resolve(file), "");
+    }
+
+    private void assertSources(String address) {
+        Settings settings =
+                ConfigFile.parse(written("weir/weir.edn"), "weir.edn").settings();
+        assertThat(settings.sourceAddresses()).containsExactly(IpAddress.parse(address));
+        assertThat(settings.sourceNetworks()).containsExactly(Cidr.parse("10.9.0.0/28"));
+    }
+
+    @Test
+    void a_source_address_with_a_prefix_length_is_routed_by_BGP_and_added_to_no_interface() {
+        assertThat(setup(NODE + "-t 192.0.2.21 --bgp 192.0.2.254 --source-address 10.9.0.1/28"))
+                .isZero();
+
+        assertSources("10.9.0.1");
+        assertThat(written("bird/bird.conf")).contains("export where source = RTS_INHERIT; ");
+        assertThat(written("weir/addresses")).isEmpty();
+        assertThat(out.toString())
+                .contains("192.0.2.254 must accept this prefix", "--source-address ADDRESS/28 --yes")
+                .doesNotContain("ip address add", "warning");
+    }
+
+    @Test
+    void only_the_router_towards_the_backends_learns_the_source_network() {
+        assertThat(setup(TWO_ARMS + "--source-address 10.9.0.1/28")).isZero();
+
+        assertThat(written("bird/bird.conf"))
+                .containsSubsequence(
+                        "neighbor 192.0.2.254",
+                        "net !~ [ 10.9.0.0/28+ ]",
+                        "neighbor 10.0.0.254",
+                        "net ~ [ 10.9.0.0/28+ ]");
+    }
+
+    @Test
+    void without_a_source_network_setup_warns_that_connections_end_with_their_node() {
+        assertThat(setup(TWO_ARMS)).isZero();
+        assertThat(out.toString()).contains("warning: connections will end with the node that opened them");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            --source-address 10.9.0.1/28                         | is for BGP
+            --bgp 192.0.2.254 --source-address 10.9.0.1/28       | must arrive on eth1
+            --bgp 10.0.0.254 --source-address 10.9.0.1           | as in 10.9.0.1/28
+            --bgp 10.0.0.254 --source-address 10.9.0.1/32        | is 16 to 31, not 32
+            --bgp 10.0.0.254 --source-address 10.9.0.1/x         | is no prefix
+            --bgp 10.0.0.254 --source-address 10.0.0.17/28       | overlaps a network of this host
+            --bgp 10.0.0.254 --source-address 203.0.113.81/28    | contains 203.0.113.80
+            --bgp 10.0.0.254 --source-address 2001:db8:9::1/64   | has the address family of
+            """)
+    void a_source_network_that_cannot_work_is_refused(String options, String error) {
+        assertThat(setup(NODE + "-t 10.0.0.1 " + options)).isEqualTo(ExitCode.USAGE);
+        assertThat(out.toString()).contains(error);
+        assertThat(services.written).isEmpty();
+    }
+
+    private String invitingFile() {
+        assertThat(setup(TWO_ARMS + "--shared --source-address 10.9.0.1/28")).isZero();
+        String file = written("weir/weir.edn");
+        services.written.clear();
+        return file;
+    }
+
+    private int join(String file, String options) {
+        services.welcome = Optional.of("key\0" + file);
+        return setup("--join 10.0.0.252 --token 00 " + options);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"10.9.0.2", "10.9.0.2/28"})
+    void a_joining_node_gets_its_own_address_in_the_source_network(String address) {
+        assertThat(join(invitingFile(), "--source-address " + address)).isZero();
+
+        assertSources("10.9.0.2");
+        assertThat(written("bird/bird.conf")).contains("net ~ [ 10.9.0.0/28+ ]");
+    }
+
+    @Test
+    void a_joining_node_also_replaces_the_address_in_a_hand_written_file() {
+        assertThat(join(invitingFile().replaceAll(";;.*", ""), "--source-address 10.9.0.2"))
+                .isZero();
+        assertSources("10.9.0.2");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ''                        | needs an address of its own in 10.9.0.0/28
+            --source-address 10.9.0.1 | is the inviting node's source address
+            --source-address 10.9.1.2 | is not in the cluster's :source-networks
+            """)
+    void a_joining_node_without_an_address_of_its_own_is_refused(String options, String error) {
+        assertThat(join(invitingFile(), options)).isEqualTo(ExitCode.USAGE);
+        assertThat(out.toString()).contains(error);
+        assertThat(services.written).isEmpty();
+    }
+}
