@@ -62,6 +62,9 @@ final class SourceNat {
     private boolean isStarted;
     private boolean hasPorts;
 
+    /** Whether a listener translates between IPv4 and IPv6. Only then do targets on this host need a source address. */
+    private boolean crossesFamilies;
+
     SourceNat(BpfObjects objects, ConfigTables tables, Sizes sizes, HostRecord record) {
         this.objects = objects;
         this.tables = tables;
@@ -70,7 +73,11 @@ final class SourceNat {
         this.sysctls = new Sysctls(record);
     }
 
-    void prepareFor(ServiceOptions options) {
+    synchronized void prepareFor(ServiceOptions options) {
+        if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {
+            crossesFamilies = true;
+            route(targets);
+        }
         if (options.has(ServiceOptions.Flag.FULL_NAT) || options.has(ServiceOptions.Flag.HAIRPIN)) {
             start();
         } else if (options.has(ServiceOptions.Flag.DSR)) {
@@ -183,7 +190,8 @@ final class SourceNat {
     private void route(Map<Integer, Endpoint> indexedTargets) {
         try (RoutesToTargets routes = new RoutesToTargets()) {
             indexedTargets.forEach((index, target) -> {
-                Optional<RoutesToTargets.Route> route = routes.to(target);
+                Optional<RoutesToTargets.Route> route =
+                        crossesFamilies ? routes.toLocalOrRemote(target) : routes.to(target);
                 route.ifPresent(known -> ownSources.put(index, known.source()));
                 tables.targets()
                         .putRoute(

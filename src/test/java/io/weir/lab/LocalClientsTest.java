@@ -111,6 +111,28 @@ class LocalClientsTest {
     }
 
     @Test
+    @Order(7)
+    void a_target_on_this_host_serves_clients_of_the_other_family_without_a_listed_source_address() throws IOException {
+        String crossing = FULL + " :cross-family true";
+        office.weir.reload(office.configuration(
+                everywhere(91, List.of(LOOPBACK.v4()), crossing)
+                        + everywhere(92, List.of(LOOPBACK.v6()), crossing)
+                        + everywhere(93, List.of(Office.BALANCER.v4()), crossing)
+                        + everywhere(94, List.of(Office.BALANCER.v6()), crossing),
+                ""));
+        for (int port = 91; port <= 94; port++) {
+            assertServed(Office.BALANCER, port, "lb");
+            String otherFamily = port % 2 == 1 ? Office.BALANCER.v6() : Office.BALANCER.v4();
+            try (Conversation tcp = Conversation.tcp(office.client, otherFamily, port);
+                    Conversation udp = Conversation.udp(office.client, otherFamily, port)) {
+                assertThat(List.of(tcp.seen().server(), udp.seen().server()))
+                        .as("a remote client at port %d", port)
+                        .containsOnly("lb");
+            }
+        }
+    }
+
+    @Test
     @Order(2)
     void a_vip_serves_local_clients_in_full_nat_and_in_nat() throws IOException {
         assertServed(Office.VIP, 87, "far");

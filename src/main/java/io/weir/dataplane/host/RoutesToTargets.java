@@ -39,12 +39,19 @@ public final class RoutesToTargets implements AutoCloseable {
         int zone = target.zone()
                 .map(name -> NetworkInterfaces.index(name).orElse(0))
                 .orElse(0);
-        return table.sourceTo(address.bytes(), zone)
-                .map(source -> new Route(
-                        IpAddress.ofBytes(source),
-                        networks.stream()
-                                .filter(network -> network.contains(address))
-                                .findFirst()));
+        return table.sourceTo(address.bytes(), zone).map(source -> route(source, address));
+    }
+
+    /** Like {@link #to}, but also for a target on this host. Clients of the other family need a source address there. */
+    public Optional<Route> toLocalOrRemote(Endpoint target) {
+        return to(target)
+                .or(() -> table.sourceToOwn(target.address().bytes()).map(source -> route(source, target.address())));
+    }
+
+    private Route route(byte[] source, IpAddress target) {
+        return new Route(
+                IpAddress.ofBytes(source),
+                networks.stream().filter(network -> network.contains(target)).findFirst());
     }
 
     @Override

@@ -42,7 +42,16 @@ public final class RoutingTable implements AutoCloseable {
      * @return empty in the same cases as {@link #interfaceTo}
      */
     public Optional<byte[]> sourceTo(byte[] address, int interfaceIndex) {
-        return routes(address, interfaceIndex, RTN_UNICAST)
+        return source(address, interfaceIndex, RTN_UNICAST);
+    }
+
+    /** Returns the source address that this host uses to reach one of its own addresses; empty for other addresses. */
+    public Optional<byte[]> sourceToOwn(byte[] address) {
+        return source(address, 0, RTN_LOCAL);
+    }
+
+    private Optional<byte[]> source(byte[] address, int interfaceIndex, byte type) {
+        return routes(address, interfaceIndex, type)
                 .map(route -> route.bytes(RTA_PREFSRC))
                 .filter(source -> source.length == address.length)
                 .findFirst();
