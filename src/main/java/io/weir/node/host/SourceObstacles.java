@@ -122,7 +122,7 @@ record SourceObstacles(
         int listening = proxy.listen().ports().stream()
                 .mapToInt(ports -> ports.last() - ports.first() + 1)
                 .sum();
-        if (proxy.listen().address().equals(use.address()) && listening > MAX_PORTS) {
+        if (proxy.listen().addresses().contains(address) && listening > MAX_PORTS) {
             return Optional.of(proxy.name() + " listens on most ports of " + address
                     + ", and leaves few for source ports: write :source-addresses with another address");
         }

@@ -6,7 +6,9 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
 import io.weir.model.Proxy;
+import io.weir.model.Rules;
 import io.weir.model.Settings;
 import io.weir.model.SourceUse;
 import io.weir.model.SourceUse.Origin;
@@ -15,7 +17,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -42,13 +46,16 @@ public final class SourceUses {
                             snapshot.settings().orElseThrow(),
                             status.endpoints().distinct().toList(),
                             host,
-                            routes::to)
+                            routes::toLocalOrRemote)
                             .stream())
                     .toList();
         }
     }
 
-    /** Returns the source addresses of one proxy. Omits targets on this host, which see the clients' addresses. */
+    /**
+     * Returns the source addresses of one proxy. Omits targets on this host, which see the clients' addresses, unless
+     * they get clients of the other address family.
+     */
     static List<SourceUse> of(
             Proxy proxy,
             Settings settings,
@@ -56,9 +63,12 @@ public final class SourceUses {
             HostAddresses host,
             Function<Endpoint, Optional<RoutesToTargets.Route>> routes) {
         Map<SourceUse, Integer> counts = new LinkedHashMap<>();
+        Set<Family> crossed = crossedFamilies(proxy, targets);
         for (Endpoint target : targets) {
-            if (proxy.translatesSource() && !host.has(target.address())) {
-                seenBy(target, proxy, settings, routes.apply(target))
+            boolean isCrossed = crossed.contains(target.address().family());
+            boolean getsOwnFamily = proxy.translatesSource() && !host.has(target.address());
+            if (getsOwnFamily || isCrossed) {
+                seenBy(target, proxy, settings, routes.apply(target), getsOwnFamily, isCrossed)
                         .forEach(use -> counts.merge(use, 1, Integer::sum));
             }
         }
@@ -68,8 +78,29 @@ public final class SourceUses {
                 .toList();
     }
 
+    /** Returns the address families whose targets also get the clients of the other family. */
+    private static Set<Family> crossedFamilies(Proxy proxy, Collection<Endpoint> targets) {
+        List<IpAddress> vips = proxy.listen().addresses();
+        return Stream.of(Family.values())
+                .filter(_ -> proxy.crossesFamilies())
+                .filter(clients -> vips.isEmpty() || vips.stream().anyMatch(vip -> vip.family() == clients))
+                .filter(clients -> proxy.groups().anyMatch(group -> !Rules.mayServe(group, clients))
+                        || targets.stream().noneMatch(target -> target.address().family() == clients))
+                .map(clients -> clients == Family.V4 ? Family.V6 : Family.V4)
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * @param getsOwnFamily whether clients of the target's family need a source address
+     * @param isCrossed whether the target gets clients of the other family
+     */
     private static Stream<SourceUse> seenBy(
-            Endpoint target, Proxy proxy, Settings settings, Optional<RoutesToTargets.Route> route) {
+            Endpoint target,
+            Proxy proxy,
+            Settings settings,
+            Optional<RoutesToTargets.Route> route,
+            boolean getsOwnFamily,
+            boolean isCrossed) {
         if (route.isEmpty()) {
             return Stream.of(new SourceUse(proxy.name(), Optional.empty(), Origin.NO_ROUTE, 1));
         }
@@ -85,8 +116,18 @@ public final class SourceUses {
         SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
         // Without a configured VIP, any local address acts as one. So the source may be a VIP or the host's address.
-        return proxy.listen().address().isEmpty() && route.get().network().isPresent()
-                ? Stream.of(asVip, asHost)
-                : Stream.of(vip.isPresent() ? asVip : asHost);
+        Stream<SourceUse> ofOwnFamily =
+                proxy.listen().address().isEmpty() && route.get().network().isPresent()
+                        ? Stream.of(asVip, asHost)
+                        : Stream.of(vip.isPresent() ? asVip : asHost);
+        // For clients of the other family, the data path considers only the first VIP of the target's family.
+        boolean isFirstVip = proxy.listen().addresses().stream()
+                .filter(address -> address.family() == target.address().family())
+                .limit(1)
+                .anyMatch(route.get()::isInNetwork);
+        return Stream.concat(
+                        ofOwnFamily.filter(_ -> getsOwnFamily),
+                        Stream.of(isFirstVip ? asVip : asHost).filter(_ -> isCrossed))
+                .distinct();
     }
 }

@@ -36,6 +36,7 @@ class SourceObstaclesTest {
     private static final Endpoint FAR = Endpoint.of("10.0.0.1", 80);
     private static final String FULL = ":mode :full-nat ";
     private static final String LISTED = FULL + ":source-addresses [\"192.0.2.81\"]";
+    private static final String V6_VIP = "\"2001:db8::80\"";
     private static final String PAIR = ":vrrp-notify-fifo \"/run/weir/vrrp\"";
 
     private static final String BGP = ":bgp {:enabled true} :cluster {:enabled true :keyring-file \"/k\"} ";
@@ -43,13 +44,17 @@ class SourceObstaclesTest {
     private record Node(Desired desired, Endpoint target, HostAddresses host) {
 
         static Node of(String keys, String settings, Endpoint target, IpAddress... more) {
+            return at("\"192.0.2.80\"", keys, settings, target, more);
+        }
+
+        static Node at(String vips, String keys, String settings, Endpoint target, IpAddress... more) {
             Map<IpAddress, String> own =
                     Stream.concat(Stream.of(OWN), Stream.of(more)).collect(Collectors.toMap(one -> one, _ -> "eth0"));
             return new Node(
                     ConfigFile.parse("""
-                    {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
+                    {:proxies [{:name "web" :listen {:interfaces ["eth0"] :addresses [%s] :port 80}
                                 :default-target {:ip "%s" :port 80} %s}] :settings {%s}}
-                    """.formatted(target.address(), keys, settings), "weir.edn"),
+                    """.formatted(vips, target.address(), keys, settings), "weir.edn"),
                     target,
                     new HostAddresses(own.keySet(), own, Set.of(NETWORK)));
         }
@@ -94,6 +99,34 @@ class SourceObstaclesTest {
                 .containsExactly(use(VIP, Origin.VIP));
         assertThat(Node.of(FULL, "", FAR).uses()).containsExactly(use(OWN, Origin.HOST));
         assertThat(Node.of("", "", FAR).uses()).isEmpty();
+    }
+
+    @Test
+    void clients_of_the_other_family_use_the_first_VIP_of_the_targets_family_or_else_the_host_address() {
+        assertThat(Node.at(V6_VIP, FULL, "", NEAR).uses()).containsExactly(use(OWN, Origin.HOST));
+        assertThat(Node.at(V6_VIP, LISTED, "", NEAR).uses()).containsExactly(use(SPARE, Origin.LISTED));
+        assertThat(Node.at(V6_VIP + " \"192.0.2.80\"", FULL, "", NEAR).uses()).containsExactly(use(VIP, Origin.VIP));
+        assertThat(Node.at(V6_VIP + " \"198.51.100.80\" \"192.0.2.80\"", FULL, "", NEAR)
+                        .uses())
+                .containsExactly(use(VIP, Origin.VIP), use(OWN, Origin.HOST));
+    }
+
+    @Test
+    void a_target_on_this_host_has_a_source_address_only_for_clients_of_the_other_family() {
+        Endpoint local = Endpoint.of("192.0.2.251", 80);
+
+        assertThat(Node.at(V6_VIP, FULL, "", local).uses()).containsExactly(use(OWN, Origin.HOST));
+        assertThat(Node.of(FULL + ":cross-family true", "", local).uses()).isEmpty();
+    }
+
+    @Test
+    void a_pair_is_warned_if_translated_clients_would_use_the_host_address() {
+        assertThat(Node.at(V6_VIP, FULL, PAIR, NEAR).risks(IpAddress.parse("2001:db8::80")))
+                .singleElement()
+                .asString()
+                .startsWith("the source address 192.0.2.251 of web does not move");
+        assertThat(Node.at(V6_VIP + " \"192.0.2.80\"", FULL, PAIR, NEAR).risks(VIP))
+                .isEmpty();
     }
 
     @Test
