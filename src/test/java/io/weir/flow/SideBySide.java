@@ -45,6 +45,9 @@ final class SideBySide {
     /** These nodes simulate an old version that can replicate all flows, but not their FIN and RST flags. */
     final Set<NodeId> withoutCloseFlags = new TreeSet<>();
 
+    /** These nodes simulate an old version that cannot replicate flows between IPv4 and IPv6. */
+    final Set<NodeId> withoutCrossFamily = new TreeSet<>();
+
     final class Node {
         final NodeId id;
         ModelTables tables;
@@ -110,8 +113,10 @@ final class SideBySide {
     private PeerLink way(NodeId to, Consumer<byte[]> arrival) {
         FlowKind holds = earlier.contains(to)
                 ? FlowKind.PLAIN
-                : withoutSources.contains(to) ? FlowKind.SPLICED : FlowKind.NEWEST;
-        return new TestLink(to, holds, holds == FlowKind.NEWEST && !withoutCloseFlags.contains(to), frame -> {
+                : withoutSources.contains(to)
+                        ? FlowKind.SPLICED
+                        : withoutCrossFamily.contains(to) ? FlowKind.DIRECT : FlowKind.NEWEST;
+        return new TestLink(to, holds, holds.covers(FlowKind.DIRECT) && !withoutCloseFlags.contains(to), frame -> {
             if (underway.size() >= room) {
                 return false;
             }

@@ -15,6 +15,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -85,6 +86,27 @@ class FirstVersionTest {
         assertThat(Identity.of(second))
                 .extracting(Identity::holdsSplices, Identity::holdsSources)
                 .containsExactly(true, false);
+    }
+
+    @Test
+    void the_second_capability_byte_follows_the_name_and_the_readiness_fields() throws IOException {
+        Identity first = identity("caller", 3);
+        Identity.Standing standing = new Identity.Standing(false, List.of(7), List.of());
+        Identity present =
+                new Identity(first.node(), first.boot(), first.address(), first.age(), Optional.of("lb"), standing);
+        String earlier = HexFormat.of().formatHex(first.bytes()) + "ef" + "00026c62" + "0100000007" + "00";
+
+        assertThat(HexFormat.of().formatHex(present.bytes())).isEqualTo(earlier + "01");
+        for (String second : List.of("", "00", "fe", "0001")) {
+            assertThat(Identity.of(HexFormat.of().parseHex(earlier + second)))
+                    .as("second byte: %s", second)
+                    .returns(false, Identity::holdsCrossFamily)
+                    .returns(true, Identity::readsCloseFlags)
+                    .returns(standing, Identity::standing);
+        }
+        for (String second : List.of("01", "ff", "01ff")) { // later versions may add bits and fields
+            assertThat(Identity.of(HexFormat.of().parseHex(earlier + second))).isEqualTo(present);
+        }
     }
 
     @Test

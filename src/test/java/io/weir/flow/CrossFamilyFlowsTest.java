@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.flow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.flow.ModelTables.Key;
+import io.weir.flow.ModelTables.Way;
+import io.weir.model.DirectReturn;
+import io.weir.model.Endpoint;
+import io.weir.model.Flow;
+import io.weir.model.IpAddress;
+import io.weir.model.NodeId;
+import io.weir.model.Protocol;
+import io.weir.model.TranslatedSource;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Tests the replication of flows between IPv4 and IPv6, which need frames of version 7. */
+class CrossFamilyFlowsTest {
+
+    private static final Duration MOMENT = Duration.ofMillis(300);
+
+    // The parts of the expected frames, in the format that ChangesWriter describes.
+    private static final String HEAD = "03" + "00000007" + "00000003" + "0001e240";
+    private static final String V4_LISTENER = "0001" + "00" + "c0000250" + "01bb" + "03776562";
+    private static final String V6_LISTENER = "0001" + "02" + "20010db8000a00000000000000000080" + "01bb" + "03776562";
+    private static final String V4_TARGET = "0001" + "00" + "0a010001" + "1f90" + "00";
+    private static final String V6_TARGET = "0001" + "02" + "20010db8000100000000000000000001" + "1f90" + "00";
+    private static final String V4_CLIENT = "00000000" + "0a000000" + "0002" + "00001388" + "000003e8";
+    private static final String V6_CLIENT =
+            "00000000" + "20010db8000c00000000000000000007" + "0002" + "00001388" + "000003e8";
+    private static final String V4_SOURCE = "0a0100fe" + "ee48";
+    private static final String V6_SOURCE = "20010db80001000000000000000000fe" + "ee48";
+
+    private static final FlowRecord TO_V6 =
+            translated(Flows.to(Flows.numbered(1), "[2001:db8:1::1]:8080"), "2001:db8:1::fe", false);
+    private static final FlowRecord TO_V4 = translated(
+            new FlowRecord(
+                    Protocol.TCP,
+                    new Flow.Peer(IpAddress.parse("2001:db8:c::7"), 2),
+                    new Flow.Peer(IpAddress.parse("2001:db8:a::80"), 443),
+                    Endpoint.of("10.1.0.1", 8080),
+                    "web",
+                    Duration.ofSeconds(5),
+                    Duration.ofSeconds(1)),
+            "10.1.0.254",
+            false);
+    private static final FlowRecord SAME_FAMILY = translated(Flows.numbered(1), "10.1.0.254", false);
+    private static final CloseFlags CLIENT_FIN = new CloseFlags(CloseFlags.CLIENT_FIN);
+
+    private final SideBySide nodes = new SideBySide();
+
+    @Test
+    void a_frame_of_version_7_has_the_source_address_in_the_targets_family() {
+        assertFrame(TO_V4, "07" + HEAD + V6_LISTENER + V4_TARGET + "0001" + "04" + V6_CLIENT + V4_SOURCE);
+        assertFrame(TO_V6, "07" + HEAD + V4_LISTENER + V6_TARGET + "0001" + "04" + V4_CLIENT + V6_SOURCE);
+    }
+
+    @Test
+    void a_frame_of_version_7_also_carries_splices_and_close_flags() {
+        FlowRecord flow = FlowCopies.withSplice(TO_V4, Optional.of(new Flow.Splice(0xfedcba98, 8)))
+                .withCloseFlags(CLIENT_FIN);
+
+        assertFrame(
+                flow,
+                "07" + HEAD + V6_LISTENER + V4_TARGET + "0001" + "26" + V6_CLIENT + "fedcba9808" + V4_SOURCE + "01");
+    }
+
+    @Test
+    void all_other_flows_keep_the_bytes_of_versions_4_to_6() {
+        FlowRecord tunnelled = FlowCopies.withDirectReturn(
+                Flows.to(Flows.numbered(1), "[2001:db8:1::1]:8080"), Optional.of(DirectReturn.tunnel(6081)));
+
+        assertFrame(SAME_FAMILY, "04" + HEAD + V4_LISTENER + V4_TARGET + "0001" + "04" + V4_CLIENT + V4_SOURCE);
+        assertFrame(tunnelled, "05" + HEAD + V4_LISTENER + V6_TARGET + "0001" + "18" + V4_CLIENT + "17c1");
+        assertFrame(
+                SAME_FAMILY.withCloseFlags(CLIENT_FIN),
+                "06" + HEAD + V4_LISTENER + V4_TARGET + "0001" + "24" + V4_CLIENT + V4_SOURCE + "01");
+    }
+
+    @Test
+    void a_frame_is_refused_if_its_version_does_not_match_its_flows() {
+        byte[] crossing = FlowFrameWriter.write(frame(TO_V4));
+        crossing[0] = 6;
+        byte[] plain = FlowFrameWriter.write(frame(SAME_FAMILY));
+        plain[0] = 7;
+
+        for (byte[] bytes : List.of(crossing, plain)) {
+            assertThatThrownBy(() -> FlowFrameReader.read(bytes))
+                    .isInstanceOf(Frames.MalformedException.class)
+                    .hasMessageContaining("does not match the version");
+        }
+    }
+
+    @Test
+    void an_older_peer_never_gets_a_cross_family_flow_and_stays_in_sync() {
+        SideBySide.Node owner = nodes.add("lb-1");
+        SideBySide.Node current = nodes.add("lb-2");
+        nodes.withoutCrossFamily.add(new NodeId("lb-3"));
+        SideBySide.Node older = nodes.add("lb-3");
+        owner.open(2);
+        open(owner, TO_V4);
+        nodes.run(MOMENT);
+        nodes.restart(older, false); // the older peer now gets a full copy, and not only changes
+        open(owner, TO_V6);
+        nodes.run(SideBySide.DIGESTS.multipliedBy(2));
+
+        assertThat(current.tables.way(Key.of(TO_V4))).contains(Way.of(TO_V4));
+        assertThat(current.tables.way(Key.of(TO_V6))).contains(Way.of(TO_V6));
+        assertThat(older.tables.shadows).containsOnlyKeys(SideBySide.key(2));
+        Stream.of(owner, current, older)
+                .forEach(node -> assertThat(nodes.status(node).peers().values()).allMatch(peer -> peer.repairs() == 0));
+
+        nodes.withoutCrossFamily.clear();
+        nodes.restart(older, true);
+        nodes.run(MOMENT);
+        assertThat(older.tables.shadows).hasSize(3);
+    }
+
+    @Test
+    void an_older_peer_gets_no_frame_of_version_7_when_a_cross_family_flow_closes() {
+        SideBySide.Node owner = nodes.add("lb-1");
+        nodes.withoutCrossFamily.add(new NodeId("lb-2"));
+        nodes.add("lb-2"); // its link fails the test if it gets a frame that is too new
+        nodes.run(MOMENT);
+        open(owner, TO_V6);
+        nodes.run(MOMENT);
+        assertThat(nodes.status(owner).unprotected()).isEqualTo(1);
+
+        owner.setCloseFlags(1, CLIENT_FIN);
+        nodes.run(MOMENT);
+        owner.close(1);
+        nodes.run(SideBySide.DIGESTS.multipliedBy(2));
+        assertThat(nodes.status(owner).unprotected()).isZero();
+    }
+
+    @Test
+    void a_cross_family_flow_from_the_hosts_own_address_is_not_replicated() {
+        SideBySide.Node owner = nodes.add("lb-1");
+        SideBySide.Node peer = nodes.add("lb-2");
+        open(owner, translated(TO_V4, "10.1.0.254", true));
+        nodes.run(MOMENT);
+
+        assertThat(peer.tables.shadows).isEmpty();
+        assertThat(nodes.status(owner).unprotected()).isEqualTo(1);
+    }
+
+    private static void open(SideBySide.Node node, FlowRecord flow) {
+        node.tables.open(Key.of(flow), Way.of(flow));
+    }
+
+    private static FlowRecord translated(FlowRecord flow, String source, boolean staysWithHost) {
+        return FlowCopies.withSource(
+                flow, Optional.of(new TranslatedSource(new Flow.Peer(IpAddress.parse(source), 61_000), staysWithHost)));
+    }
+
+    private static FlowFrame frame(FlowRecord flow) {
+        return new FlowFrame.Changes(new FlowFrame.Head(7, 3, 123_456), List.of(new FlowFrame.Change(true, flow)));
+    }
+
+    private static void assertFrame(FlowRecord flow, String bytes) {
+        assertThat(HexFormat.of().formatHex(FlowFrameWriter.write(frame(flow)))).isEqualTo(bytes);
+        assertThat(FlowFrameReader.read(HexFormat.of().parseHex(bytes))).isEqualTo(frame(flow));
+    }
+}
