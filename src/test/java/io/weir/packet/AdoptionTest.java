@@ -9,9 +9,11 @@ import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.maps.SourceTable;
 import io.weir.linux.bpf.RingBuffer;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
@@ -101,6 +103,63 @@ class AdoptionTest extends SurroundedTest {
         });
     }
 
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void a_migrated_cross_family_connection_keeps_its_translation(Family family) {
+        run(family, story -> {
+            Crossing connection = Crossing.start(story);
+            assertThat(adopt(story, TCP, State.ESTABLISHED, crossing(story))).isEqualTo(FlowCommandAbi.ORDER_DONE);
+            assertThat(adopt(story, TCP, State.ESTABLISHED, crossing(story))).isEqualTo(FlowCommandAbi.ORDER_KEPT);
+            story.path().rereadCounters();
+            connection.answers(connection.reply(ACK));
+            connection.exchanges();
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void a_cross_family_handshake_that_began_before_a_migration_completes(Family family) {
+        run(family, story -> {
+            Crossing connection = Crossing.start(story);
+            assertThat(adopt(story, TCP, State.SYN_SENT, crossing(story))).isEqualTo(FlowCommandAbi.ORDER_DONE);
+            connection.completes().exchanges();
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void answers_to_datagrams_from_before_a_migration_return_from_all_targets(Family family) {
+        run(family, story -> {
+            List<Role> targets = List.of(TARGET, OTHER_TARGET);
+            for (Role target : targets) {
+                assertThat(adopt(story, UDP, State.PER_DATAGRAM, order -> aim(order, target, family)))
+                        .isEqualTo(FlowCommandAbi.ORDER_DONE);
+            }
+            targets.forEach(target -> story.answers(story.udp(target, CLIENT)));
+            assertThat(story.path().tables().flowCount()).isZero();
+        });
+    }
+
+    private static Consumer<MemorySegment> crossing(Story story) {
+        Family targets = Crossing.other(story.family());
+        int source = new SourceTable(story.path().objects()::map).number(Modes.HOST.address(targets));
+        return order -> {
+            aim(order, TARGET, targets);
+            FlowCommandAbi.FlowOrder.MODE.set(order, FlowAbi.MODE_FULL_NAT | FlowAbi.MODE_CROSS_FAMILY);
+            FlowCommandAbi.FlowOrder.SOURCE.set(order, source);
+            FlowCommandAbi.FlowOrder.SOURCE_PORT.set(order, Modes.FIRST_PORT);
+        };
+    }
+
+    private static void aim(MemorySegment order, Role target, Family family) {
+        for (int word = 0; word < FlowCommandAbi.FlowOrder.TARGET.count(); word++) {
+            FlowCommandAbi.FlowOrder.TARGET.set(order, word, 0);
+        }
+        Addresses.put(FlowCommandAbi.FlowOrder.TARGET, order, target.address(family));
+        FlowCommandAbi.FlowOrder.TARGET_PORT.set(order, target.port());
+        FlowCommandAbi.FlowOrder.INDEX.set(order, Setup.index(target, family));
+    }
+
     private static Consumer<MemorySegment> spliced(int offset, long age) {
         return order -> {
             FlowCommandAbi.FlowOrder.SCALES.set(order, 8);
@@ -112,9 +171,7 @@ class AdoptionTest extends SurroundedTest {
     /** Inserts a new flow between CLIENT and TARGET as if it were copied from the previous BPF maps. */
     private static int adopt(Story story, int protocol, State state, Consumer<MemorySegment> more) {
         return story.path().tables().order(story.key(CLIENT, VIP, protocol), order -> {
-            Addresses.put(FlowCommandAbi.FlowOrder.TARGET, order, TARGET.address(story.family()));
-            FlowCommandAbi.FlowOrder.TARGET_PORT.set(order, TARGET.port());
-            FlowCommandAbi.FlowOrder.INDEX.set(order, Setup.index(TARGET, story.family()));
+            aim(order, TARGET, story.family());
             for (int i = 0; i < FlowCommandAbi.FlowOrder.PROXY.count(); i++) {
                 FlowCommandAbi.FlowOrder.PROXY.set(order, i, Setup.PROXY >>> 8 * i);
             }

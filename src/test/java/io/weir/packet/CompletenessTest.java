@@ -79,6 +79,7 @@ class CompletenessTest {
             Map.entry(Reason.REJECTED, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.DENIED, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.TARGET_FULL, ONLY_WHERE_PACKETS_COME_IN),
+            Map.entry(Reason.FRAGMENTED, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.RETRIED, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.NO_TARGET_OF_FAMILY, ONLY_WHERE_PACKETS_COME_IN)));
 

@@ -3,10 +3,13 @@ package io.weir.packet;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.abi.TargetAbi;
+import io.weir.dataplane.flows.FlowCommands;
+import io.weir.dataplane.flows.KernelInspection;
 import io.weir.dataplane.flows.ShadowTable;
 import io.weir.dataplane.flows.ShadowTables;
 import io.weir.dataplane.maps.BpfObjects;
@@ -14,13 +17,19 @@ import io.weir.linux.KernelException;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.Cpus;
 import io.weir.linux.bpf.TestRun;
+import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
+import io.weir.stats.IndexLookup;
+import io.weir.stats.diagnosis.Prediction;
+import io.weir.stats.diagnosis.Question;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -34,6 +43,10 @@ public final class DataPath implements AutoCloseable {
 
     /** The offset of gso_size in struct __sk_buff. */
     private static final int SKB_GSO_SIZE = 176;
+
+    // The offset and the size of cb in struct __sk_buff.
+    private static final int SKB_CONTROL_BLOCK = 48;
+    private static final int CONTROL_BLOCK_BYTES = 20;
 
     /**
      * BPF_F_TEST_SKB_CHECKSUM_COMPLETE of newer kernels: simulates a NIC that computed the checksum over the packet.
@@ -59,6 +72,8 @@ public final class DataPath implements AutoCloseable {
     private Modes modes = Modes.NONE;
     private Pooling pooling = Pooling.NONE;
     private boolean forgetsSums;
+    private byte[] controlBlock = {};
+    private byte[] lastContext = {};
     // The counters as read after the last packet, or null if they may have changed since.
     private Counters last;
     private long knownCount;
@@ -272,13 +287,59 @@ public final class DataPath implements AutoCloseable {
             MemorySegment context = MemorySegment.ofArray(run.context());
             context.set(JAVA_INT.withByteAlignment(1), SKB_GSO_SIZE, segment);
         }
+        if (controlBlock.length > 0) {
+            System.arraycopy(controlBlock, 0, run.context(), SKB_CONTROL_BLOCK, CONTROL_BLOCK_BYTES);
+            controlBlock = new byte[0];
+        }
         String program = switch (hook) {
             case XDP -> BpfObjects.XDP;
             case INGRESS -> BpfObjects.INGRESS;
             case EGRESS -> BpfObjects.EGRESS;
         };
-        return new TestRun(frame, run.context(), Math.max(run.room(), LONGEST_MADE), 1, run.flags())
+        TestRun.Result result = new TestRun(frame, run.context(), Math.max(run.room(), LONGEST_MADE), 1, run.flags())
                 .on(objects.program(program));
+        lastContext = result.context();
+        return result;
+    }
+
+    /** Returns skb->cb as the last TC program left it. The kernel keeps it in a packet that is injected at ingress. */
+    byte[] controlBlock() {
+        return Arrays.copyOfRange(lastContext, SKB_CONTROL_BLOCK, SKB_CONTROL_BLOCK + CONTROL_BLOCK_BYTES);
+    }
+
+    /** Sets skb->cb of the next packet, which must be for a TC program. */
+    void controlBlock(byte[] bytes) {
+        controlBlock = bytes.clone();
+    }
+
+    /** Returns the GSO segment size as the last TC program left it. */
+    int segmentSize() {
+        return MemorySegment.ofArray(lastContext).get(JAVA_INT.withByteAlignment(1), SKB_GSO_SIZE);
+    }
+
+    /** Returns the frames that were injected at the clients' interface since the last call. */
+    List<byte[]> injected() {
+        return surroundings.tap().take();
+    }
+
+    /** Runs the program of {@code weir explain} for a connection that arrives from the clients' side. */
+    Prediction explain(Question question) {
+        IndexLookup nameless = new IndexLookup() {
+            @Override
+            public Optional<String> proxy(int number) {
+                return Optional.empty();
+            }
+
+            @Override
+            public Optional<Endpoint> target(int index) {
+                return Optional.empty();
+            }
+        };
+        try (FlowCommands commands = new FlowCommands(objects);
+                KernelInspection inspection =
+                        new KernelInspection(objects, commands, new Jiffies(Setup.HZ), nameless)) {
+            return inspection.predict(question, surroundings.index(Side.CLIENTS));
+        }
     }
 
     public Counters counters() {

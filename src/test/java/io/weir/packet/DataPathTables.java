@@ -145,22 +145,24 @@ public final class DataPathTables implements AutoCloseable {
             return number(FlowAbi.Flow.FAMILY) == Abi.FAMILY_V4 ? Family.V4 : Family.V6;
         }
 
-        private IpAddress address(Field word, Field whole) {
-            return family() == Family.V4
+        private IpAddress address(Family family, Field word, Field whole) {
+            return family == Family.V4
                     ? new IpAddress(Family.V4, 0, word.get(flow))
                     : Addresses.get(whole, addresses, Family.V6);
         }
 
         IpAddress client() {
-            return address(FlowAbi.Flow.CLIENT, FlowAbi.FlowAddresses.CLIENT);
+            return address(family(), FlowAbi.Flow.CLIENT, FlowAbi.FlowAddresses.CLIENT);
         }
 
         IpAddress vip() {
-            return address(FlowAbi.Flow.VIP, FlowAbi.FlowAddresses.VIP);
+            return address(family(), FlowAbi.Flow.VIP, FlowAbi.FlowAddresses.VIP);
         }
 
         IpAddress target() {
-            return address(FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET);
+            boolean crosses = (number(FlowAbi.Flow.MODE) & FlowAbi.MODE_CROSS_FAMILY) != 0;
+            return address(
+                    crosses ? Crossing.other(family()) : family(), FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET);
         }
 
         /** The lookup key (addresses, ports and protocol) of the packets that the client sends. */
@@ -227,7 +229,15 @@ public final class DataPathTables implements AutoCloseable {
 
     private static boolean isHalfOpen(int state) {
         return switch (Tables.State.values()[state]) {
-            case SYN_SENT, SYN_RECEIVED, PICKED_UP, PICKED_UP_FIN, UDP_NEW, UDP_ANSWERED, GUEST, GUEST_CLOSING -> true;
+            case SYN_SENT,
+                    SYN_RECEIVED,
+                    PICKED_UP,
+                    PICKED_UP_FIN,
+                    UDP_NEW,
+                    UDP_ANSWERED,
+                    GUEST,
+                    GUEST_CLOSING,
+                    PER_DATAGRAM -> true;
             default -> false;
         };
     }
@@ -420,8 +430,8 @@ public final class DataPathTables implements AutoCloseable {
     private static void readHalfOpen(Stored record, Map<Tables.Key, Tables.HalfOpen> into, long now) {
         int state = record.number(FlowAbi.Flow.STATE);
         long idle = now - FlowAbi.Flow.SEEN.get(record.flow()) & 0xffffffffL;
-        if (idle > Setup.jiffies(halfOpenSeconds(record, state))) {
-            return; // already expired
+        if (idle > Setup.jiffies(halfOpenSeconds(record, state)) || state == Tables.State.PER_DATAGRAM.ordinal()) {
+            return; // already expired, or one of several records with the same key
         }
         boolean tcp = record.number(FlowAbi.Flow.PROTOCOL) == Transport.TCP;
         Tables.HalfOpen value = new Tables.HalfOpen(

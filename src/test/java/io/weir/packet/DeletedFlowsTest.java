@@ -135,6 +135,20 @@ class DeletedFlowsTest extends SurroundedTest {
         });
     }
 
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void across_families_each_end_of_a_deleted_flow_is_reset_in_its_own_family(Family family) {
+        run(family, story -> {
+            Crossing connection = Crossing.start(story).connects();
+            delete(story);
+            for (Crossing.End end : connection.ends()) {
+                Packet data = end.isClient() ? connection.request(ACK) : connection.reply(ACK);
+                end.sends(data).answered(Reason.ENDED, Translated.reset(data));
+                end.passes(end.isClient() ? connection.request(RST | ACK) : connection.reply(RST | ACK));
+            }
+        });
+    }
+
     private static void delete(Story story) {
         story.path().tables().end(story.key(CLIENT, VIP, TCP));
         story.path().rereadCounters();

@@ -488,7 +488,7 @@ class ExpiryTest extends SurroundedTest {
     }
 
     /** Waits until expiry has scanned all flows once more. */
-    private static void passAll(Story story) {
+    static void passAll(Story story) {
         long rounds = state(story, "rounds");
         await(story, () -> state(story, "rounds") > rounds + 1);
     }

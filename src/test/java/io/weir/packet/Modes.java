@@ -30,10 +30,11 @@ import java.util.Set;
  * @param flags the bits of {@code enum service_flag}
  * @param sources the hosts whose addresses are used as NAT source addresses
  * @param ports the number of NAT source ports, starting at {@link #FIRST_PORT}
+ * @param vips the listeners' first VIP, if they translate between address families
  */
-public record Modes(int flags, List<Role> sources, int ports, int share, int shares, int guePort) {
+public record Modes(int flags, List<Role> sources, int ports, int share, int shares, int guePort, List<Role> vips) {
 
-    public static final Modes NONE = new Modes(0, List.of(), 0, 0, 0, 0);
+    public static final Modes NONE = new Modes(0, List.of(), 0, 0, 0, 0, List.of());
     public static final int FIRST_PORT = 61_000;
 
     /** This host's address on the routes to the targets. */
@@ -43,23 +44,27 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
 
     /** Returns modes with only one NAT source port, so that tests can predict the port. */
     public static Modes of(Flag... flags) {
-        return new Modes(Flag.bits(Set.of(flags)), List.of(), 1, 0, 1, 0);
+        return new Modes(Flag.bits(Set.of(flags)), List.of(), 1, 0, 1, 0, List.of());
     }
 
     public Modes withPorts(int count) {
-        return new Modes(flags, sources, count, share, shares, guePort);
+        return new Modes(flags, sources, count, share, shares, guePort, vips);
     }
 
     Modes withSources(Role... listed) {
-        return new Modes(flags, List.of(listed), ports, share, shares, guePort);
+        return new Modes(flags, List.of(listed), ports, share, shares, guePort, vips);
     }
 
     Modes withShare(int mine, int all) {
-        return new Modes(flags, sources, ports, mine, all, guePort);
+        return new Modes(flags, sources, ports, mine, all, guePort, vips);
     }
 
     Modes withGuePort(int port) {
-        return new Modes(flags, sources, ports, share, shares, port);
+        return new Modes(flags, sources, ports, share, shares, port, vips);
+    }
+
+    Modes withVip(Role vip) {
+        return new Modes(flags, sources, ports, share, shares, guePort, List.of(vip));
     }
 
     void write(BpfObjects objects, Surroundings surroundings) {
@@ -101,6 +106,8 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
             ServiceAbi.Service.GUE_PORT.set(service, guePort);
             for (Family family : Family.values()) {
                 ServiceAbi.Service.SOURCE_COUNTS.set(service, family.ordinal(), sources.size());
+                vips.forEach(vip ->
+                        ServiceAbi.Service.VIPS.set(service, family.ordinal(), numbers.number(vip.address(family))));
                 for (int i = 0; i < sources.size(); i++) {
                     ServiceAbi.Service.SOURCES.set(
                             service,

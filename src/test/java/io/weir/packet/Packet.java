@@ -17,6 +17,8 @@ import java.util.Optional;
  * @param options the IPv4 options, whose length is a multiple of 4 bytes
  * @param extensions the IPv6 extension headers, in order
  * @param piece the fragment's position in the datagram; empty for a whole datagram
+ * @param trafficClass the IPv6 traffic class, or the IPv4 type of service
+ * @param mayFragment whether an IPv4 packet lacks the DF flag. Fragments never have it
  */
 public record Packet(
         Mac to,
@@ -29,7 +31,9 @@ public record Packet(
         byte[] options,
         List<Extension> extensions,
         Optional<Piece> piece,
-        Transport transport) {
+        Transport transport,
+        int trafficClass,
+        boolean mayFragment) {
 
     public static final int HOP_BY_HOP = 0;
     public static final int ROUTING = 43;
@@ -51,6 +55,35 @@ public record Packet(
 
     /** The offset of a fragment in bytes, and its "more fragments" flag. */
     public record Piece(int offset, boolean more) {}
+
+    /** Creates a packet with the DF flag and the default traffic class. */
+    public Packet(
+            Mac to,
+            Mac from,
+            List<Integer> tags,
+            IpAddress source,
+            IpAddress destination,
+            int hops,
+            int identification,
+            byte[] options,
+            List<Extension> extensions,
+            Optional<Piece> piece,
+            Transport transport) {
+        this(
+                to,
+                from,
+                tags,
+                source,
+                destination,
+                hops,
+                identification,
+                options,
+                extensions,
+                piece,
+                transport,
+                0,
+                false);
+    }
 
     /** Builds a packet from one test host to another, as it arrives at the load balancer. */
     public static Packet between(Family family, Role from, Role to, Transport transport) {
@@ -74,7 +107,19 @@ public record Packet(
 
     public Packet with(Mac newTo, Mac newFrom) {
         return new Packet(
-                newTo, newFrom, tags, source, destination, hops, identification, options, extensions, piece, transport);
+                newTo,
+                newFrom,
+                tags,
+                source,
+                destination,
+                hops,
+                identification,
+                options,
+                extensions,
+                piece,
+                transport,
+                trafficClass,
+                mayFragment);
     }
 
     public Packet tagged(Integer... ids) {
@@ -89,30 +134,128 @@ public record Packet(
                 options,
                 extensions,
                 piece,
-                transport);
+                transport,
+                trafficClass,
+                mayFragment);
     }
 
     public Packet withHops(int count) {
         return new Packet(
-                to, from, tags, source, destination, count, identification, options, extensions, piece, transport);
+                to,
+                from,
+                tags,
+                source,
+                destination,
+                count,
+                identification,
+                options,
+                extensions,
+                piece,
+                transport,
+                trafficClass,
+                mayFragment);
     }
 
     public Packet withIdentification(int number) {
-        return new Packet(to, from, tags, source, destination, hops, number, options, extensions, piece, transport);
+        return new Packet(
+                to,
+                from,
+                tags,
+                source,
+                destination,
+                hops,
+                number,
+                options,
+                extensions,
+                piece,
+                transport,
+                trafficClass,
+                mayFragment);
+    }
+
+    public Packet withTrafficClass(int bits) {
+        return new Packet(
+                to,
+                from,
+                tags,
+                source,
+                destination,
+                hops,
+                identification,
+                options,
+                extensions,
+                piece,
+                transport,
+                bits,
+                mayFragment);
+    }
+
+    public Packet withoutDontFragment() {
+        return new Packet(
+                to,
+                from,
+                tags,
+                source,
+                destination,
+                hops,
+                identification,
+                options,
+                extensions,
+                piece,
+                transport,
+                trafficClass,
+                true);
     }
 
     public Packet withOptions(byte[] bytes) {
         return new Packet(
-                to, from, tags, source, destination, hops, identification, bytes, extensions, piece, transport);
+                to,
+                from,
+                tags,
+                source,
+                destination,
+                hops,
+                identification,
+                bytes,
+                extensions,
+                piece,
+                transport,
+                trafficClass,
+                mayFragment);
     }
 
     public Packet withExtensions(Extension... headers) {
         return new Packet(
-                to, from, tags, source, destination, hops, identification, options, List.of(headers), piece, transport);
+                to,
+                from,
+                tags,
+                source,
+                destination,
+                hops,
+                identification,
+                options,
+                List.of(headers),
+                piece,
+                transport,
+                trafficClass,
+                mayFragment);
     }
 
     public Packet with(Transport other) {
-        return new Packet(to, from, tags, source, destination, hops, identification, options, extensions, piece, other);
+        return new Packet(
+                to,
+                from,
+                tags,
+                source,
+                destination,
+                hops,
+                identification,
+                options,
+                extensions,
+                piece,
+                other,
+                trafficClass,
+                mayFragment);
     }
 
     public Packet as(Piece part) {
@@ -127,13 +270,27 @@ public record Packet(
                 options,
                 extensions,
                 Optional.of(part),
-                transport);
+                transport,
+                trafficClass,
+                mayFragment);
     }
 
     /** The packet with another destination. */
     public Packet toward(IpAddress address, int port) {
         return new Packet(
-                to, from, tags, source, address, hops, identification, options, extensions, piece, transport.to(port));
+                to,
+                from,
+                tags,
+                source,
+                address,
+                hops,
+                identification,
+                options,
+                extensions,
+                piece,
+                transport.to(port),
+                trafficClass,
+                mayFragment);
     }
 
     public Packet toward(Role role) {
@@ -153,7 +310,9 @@ public record Packet(
                 options,
                 extensions,
                 piece,
-                transport.from(port));
+                transport.from(port),
+                trafficClass,
+                mayFragment);
     }
 
     public Packet outOf(Role role) {
@@ -203,9 +362,9 @@ public record Packet(
     private byte[] ipv4(byte[] payload) {
         int header = 20 + options.length;
         ByteBuffer packet = ByteBuffer.allocate(header + payload.length);
-        packet.put((byte) (0x40 | header / 4)).put((byte) 0).putShort((short) packet.capacity());
+        packet.put((byte) (0x40 | header / 4)).put((byte) trafficClass).putShort((short) packet.capacity());
         packet.putShort((short) identification);
-        int cut = piece.map(part -> part.offset / 8 | (part.more ? 0x2000 : 0)).orElse(0x4000);
+        int cut = piece.map(part -> part.offset / 8 | (part.more ? 0x2000 : 0)).orElse(mayFragment ? 0 : 0x4000);
         packet.putShort((short) cut);
         packet.put((byte) hops).put((byte) transport.protocol()).putShort((short) 0);
         packet.put(source.bytes()).put(destination.bytes()).put(options);
@@ -226,7 +385,7 @@ public record Packet(
         }
         rest.writeBytes(payload);
         ByteBuffer packet = ByteBuffer.allocate(40 + rest.size());
-        packet.putInt(0x60000000).putShort((short) rest.size());
+        packet.putInt(0x60000000 | trafficClass << 20).putShort((short) rest.size());
         packet.put((byte) (headers.isEmpty() ? transport.protocol() : headers.getFirst().type));
         packet.put((byte) hops).put(source.bytes()).put(destination.bytes());
         return packet.put(rest.toByteArray()).array();

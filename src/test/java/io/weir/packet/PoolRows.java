@@ -237,7 +237,7 @@ final class PoolRows {
                 }));
     }
 
-    private static int stored(Story story) {
+    static int stored(Story story) {
         int[] count = {0};
         story.path().objects().map(MapShape.PERSISTENCE).forEach((key, value) -> count[0]++);
         return count[0];

@@ -103,14 +103,17 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
         PoolAbi.ProxyOptions.PERSISTENCE_TIMEOUT_SEC.set(struct, options.persistenceSeconds());
         PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.set(struct, 0, options.prefixV4());
         PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.set(struct, 1, options.prefixV6());
+        PoolAbi.ProxyOptions.RESETS_IDLE.set(struct, options.resetsIdle() ? 1 : 0);
         return struct;
     }
 
     private void listeners(BpfMap map, Arena arena) {
         entries(map, arena).forEach((key, service) -> {
-            ServiceAbi.Service.FLAGS.set(service, ServiceAbi.Service.FLAGS.get(service) | flags);
-            ServiceAbi.Service.RETRIES.set(
-                    service, ServiceAbi.ServiceKey.PROTOCOL.get(key) == Transport.TCP ? retries : 0);
+            boolean isTcp = ServiceAbi.ServiceKey.PROTOCOL.get(key) == Transport.TCP;
+            ServiceAbi.Service.FLAGS.set(
+                    service,
+                    ServiceAbi.Service.FLAGS.get(service) | (isTcp ? flags & ~Flag.PER_DATAGRAM.bit() : flags));
+            ServiceAbi.Service.RETRIES.set(service, isTcp ? retries : 0);
             ServiceAbi.Service.OPTIONS.slice(service, 0).copyFrom(options(arena));
             map.update(key, service);
         });

@@ -116,7 +116,7 @@ final class RetryRows {
                 .counting(Reason.RETRIED);
     }
 
-    private static Packet syn(Story story) {
+    static Packet syn(Story story) {
         return story.syn(CLIENT, VIP)
                 .withIdentification(0)
                 .with(new Tcp(CLIENT.port(), VIP.port(), SYN, Story.CLIENT_ISN, 0, OPTIONS, new byte[0]));

@@ -46,7 +46,12 @@ final class Rows {
                         ProxyProtocolRows.all(),
                         ProxyGuardRows.all(),
                         PoolRows.all(),
-                        RetryRows.all())
+                        RetryRows.all(),
+                        CrossFamilyRows.all(),
+                        CrossFamilyIcmpRows.all(),
+                        CrossFamilyFeatureRows.all(),
+                        FragmentationRows.all(),
+                        PerDatagramRows.all())
                 .flatMap(List::stream)
                 .toList();
     }

@@ -395,8 +395,9 @@ public record Setup(
     public List<Integer> members(Slice slice, boolean taking) {
         List<Integer> table = slots.getOrDefault(slice, List.of());
         List<Integer> members = new ArrayList<>();
+        Family family = table.isEmpty() ? slice.family() : Family.values()[table.getFirst() % 2];
         for (Role role : Role.values()) {
-            int target = index(role, slice.family());
+            int target = index(role, family);
             boolean takes = table.contains(target) || !withheld.containsKey(target);
             if (role.isTarget() && (taking ? takes : !takes && withheld.get(target))) {
                 members.add(target);

@@ -105,10 +105,18 @@ public final class Step {
         check(Hook.Verdict.SENT, expected.frame());
     }
 
-    /** Expects the packet to be sent to the target as the frame {@code expected}, without address translation. */
+    /** Expects the packet to be counted for the target, and to be sent to it as the frame {@code expected}. */
     void sentTo(Role target, Packet packet, byte[] expected) {
         if (!(packet.transport() instanceof Transport.Icmp)) {
             counting(target, Count.PACKETS_FORWARD).counting(target, Count.BYTES_FORWARD, packet.network().length);
+        }
+        check(Hook.Verdict.SENT, expected);
+    }
+
+    /** The counterpart of {@link #sentTo} for a packet from the target. */
+    void sentFrom(Role target, Packet packet, byte[] expected) {
+        if (!(packet.transport() instanceof Transport.Icmp)) {
+            counting(target, Count.PACKETS_REPLY).counting(target, Count.BYTES_REPLY, packet.network().length);
         }
         check(Hook.Verdict.SENT, expected);
     }

@@ -6,7 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.Reason;
 import io.weir.flow.FlowRecord;
+import io.weir.model.Flow;
 import io.weir.model.IpAddress.Family;
+import io.weir.model.Protocol;
+import io.weir.stats.diagnosis.Prediction;
+import io.weir.stats.diagnosis.Question;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
@@ -270,6 +274,16 @@ public final class Story {
 
     public Tables.Key key(Role from, Role to, int protocol) {
         return new Tables.Key(from.address(family), from.port(), to.address(family), to.port(), protocol);
+    }
+
+    /** Returns what {@code weir explain} predicts for a packet from CLIENT to the VIP. */
+    Prediction explain(Protocol protocol) {
+        return path.explain(new Question(
+                protocol,
+                Role.CLIENT.address(family),
+                Optional.of(Role.CLIENT.port()),
+                new Flow.Peer(Role.VIP.address(family), Role.VIP.port()),
+                Optional.empty()));
     }
 
     /** Checks that the test case has stated the expected result of its last packet. */

@@ -29,8 +29,8 @@ final class Tap implements AutoCloseable {
             #include <linux/pkt_cls.h>
             #include <bpf/bpf_endian.h>
             #include <bpf/bpf_helpers.h>
-            struct { __uint(type, BPF_MAP_TYPE_RINGBUF); __uint(max_entries, 1 << 23); } frames SEC(".maps");
-            struct frame { __u32 length; __be16 tag[2]; __u8 bytes[2048]; };
+            struct { __uint(type, BPF_MAP_TYPE_RINGBUF); __uint(max_entries, 1 << 24); } frames SEC(".maps");
+            struct frame { __u32 length; __be16 tag[2]; __u8 bytes[4096]; };
             SEC("tc") int take(struct __sk_buff *context) {
                 struct frame *frame;
                 __u64 last = context->len - 1;
@@ -42,7 +42,7 @@ final class Tap implements AutoCloseable {
                 frame->length = context->len;
                 frame->tag[0] = context->vlan_present ? context->vlan_proto : 0;
                 frame->tag[1] = bpf_htons(context->vlan_tci);
-                bpf_skb_load_bytes(context, 0, frame->bytes, (last & 2047) + 1);
+                bpf_skb_load_bytes(context, 0, frame->bytes, (last & 4095) + 1);
                 bpf_ringbuf_submit(frame, BPF_RB_NO_WAKEUP);
                 return TC_ACT_SHOT;
             }

@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.OTHER_CLIENT;
+import static io.weir.packet.Role.OTHER_VIP;
+import static io.weir.packet.Role.TARGET;
+import static io.weir.packet.Role.VIP;
+import static io.weir.packet.Transport.ACK;
+import static io.weir.packet.Transport.FIN;
+import static io.weir.packet.Transport.RST;
+import static io.weir.packet.Transport.TCP;
+import static io.weir.packet.Transport.UDP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.abi.FlowAbi;
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.NodeAbi;
+import io.weir.dataplane.abi.PoolAbi;
+import io.weir.dataplane.abi.Reason;
+import io.weir.engine.image.ServiceOptions.ProxyOptions;
+import io.weir.flow.CloseFlags;
+import io.weir.flow.FlowRecord;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.linux.bpf.RingBuffer;
+import io.weir.model.IpAddress.Family;
+import io.weir.packet.Tables.State;
+import io.weir.testing.KernelTest;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests {@code :on-idle :reset}, with which the expiry timer ends a TCP connection that has exceeded its timeout. */
+@KernelTest
+class IdleResetTest extends SurroundedTest {
+
+    private static final int TIMEOUT = 50;
+
+    /** A flow's timestamp can be a second old when its last packet arrives, so the reset waits a second longer. */
+    private static final double DUE = TIMEOUT + 1.1;
+
+    private static final int TIMED_OUT = FlowAbi.FLOW_DELETED | FlowAbi.FLOW_TIMED_OUT;
+
+    @ParameterizedTest
+    @EnumSource(Family.class)
+    void an_idle_connection_is_reset_after_its_timeout_and_not_before(Family family) {
+        run(family, story -> {
+            story.node(Setup::withEvents);
+            story.pool(resetting(TIMEOUT));
+            story.handshake();
+            story.later(0.9);
+            story.asks(story.tcp(CLIENT, VIP, ACK)); // too soon to update the timestamp
+            expireAfter(story, TIMEOUT - 0.1);
+            assertThat(isReset(story, CLIENT, VIP)).isFalse();
+
+            expireAfter(story, 0.3);
+            assertThat(isReset(story, CLIENT, VIP)).isTrue();
+            Map<Integer, List<Integer>> events = flagsOfEvents(story);
+            assertThat(events.get(NodeAbi.EVENT_CLOSED)).containsExactly(TIMED_OUT);
+            assertThat(events.get(NodeAbi.EVENT_PROBE_DUE)).hasSize(1);
+            assertThat(story.path().active(Setup.PROXY, Setup.index(TARGET, family)))
+                    .isZero();
+
+            story.path().forgetSums(true);
+            story.path().injected();
+            Packet ack = story.tcp(CLIENT, VIP, ACK);
+            Packet reset = story.tcp(CLIENT, VIP, RST | ACK);
+            story.client(ack).answered(Reason.ENDED, Translated.reset(ack));
+            Step.assertFrames(story.path().injected(), List.of(reset));
+            story.asks(reset);
+        });
+    }
+
+    @Test
+    void a_packet_from_either_end_restarts_the_idle_time() {
+        run(Family.V4, story -> {
+            story.pool(resetting(TIMEOUT));
+            List.of(CLIENT, OTHER_CLIENT, Role.FAR_CLIENT).forEach(client -> story.handshake(client, VIP, TARGET));
+            story.later(TIMEOUT - 1);
+            story.answers(story.tcp(TARGET, CLIENT, ACK));
+            story.asks(story.tcp(OTHER_CLIENT, VIP, ACK));
+            expireAfter(story, TIMEOUT - 1);
+            assertThat(isReset(story, CLIENT, VIP)).isFalse();
+            assertThat(isReset(story, OTHER_CLIENT, VIP)).isFalse();
+            assertThat(isReset(story, Role.FAR_CLIENT, VIP)).isTrue();
+        });
+    }
+
+    @Test
+    void udp_flows_and_the_connections_of_other_proxies_are_not_reset() {
+        run(Family.V4, story -> {
+            story.node(setup -> setup.with(Setup.vip(OTHER_VIP, Family.V4, Setup.OTHER_PROXY, Setup.GROUP)));
+            story.pool(resetting(TIMEOUT));
+            keepIdleConnections(story, Setup.OTHER_PROXY);
+            story.handshake();
+            story.exchange();
+            story.path()
+                    .pass(
+                            Hook.XDP,
+                            Side.CLIENTS,
+                            story.syn(OTHER_CLIENT, OTHER_VIP).frame(),
+                            0);
+            story.path()
+                    .pass(
+                            Hook.XDP,
+                            Side.SERVERS,
+                            story.synAck(TARGET, OTHER_CLIENT).frame(),
+                            0);
+            story.path()
+                    .pass(
+                            Hook.XDP,
+                            Side.CLIENTS,
+                            story.tcp(OTHER_CLIENT, OTHER_VIP, ACK).frame(),
+                            0);
+            expireAfter(story, Setup.UDP_SECONDS + 2);
+            assertThat(isReset(story, CLIENT, VIP)).isTrue();
+            assertThat(story.flow(CLIENT, VIP, UDP).orElseThrow().state()).isEqualTo(State.SILENT);
+            assertThat(story.flow(OTHER_CLIENT, OTHER_VIP, TCP).orElseThrow().state())
+                    .isEqualTo(State.SILENT);
+        });
+    }
+
+    @Test
+    void a_half_closed_connection_is_reset_but_a_closed_one_is_not() {
+        run(Family.V4, story -> {
+            story.node(Setup::withEvents);
+            story.pool(resetting(TIMEOUT));
+            story.handshake();
+            story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
+            story.handshake(OTHER_CLIENT, VIP, TARGET);
+            story.asks(story.tcp(OTHER_CLIENT, VIP, RST));
+            expireAfter(story, DUE);
+            assertThat(isReset(story, CLIENT, VIP)).isTrue();
+            assertThat(flagsOfEvents(story).get(NodeAbi.EVENT_CLOSED))
+                    .containsExactlyInAnyOrder(TIMED_OUT | CloseFlags.CLIENT_FIN, CloseFlags.RESET);
+        });
+    }
+
+    @Test
+    void a_reset_frees_the_connections_place_at_a_full_target() {
+        run(Family.V4, story -> {
+            story.pool(resetting(TIMEOUT).withLimits(Map.of(TARGET, 1)));
+            story.node(setup -> Pooling.inTurns(setup, TARGET));
+            story.handshake();
+            expireAfter(story, TIMEOUT + 0.5);
+            story.client(story.syn(OTHER_CLIENT, VIP)).dropped(Reason.TARGET_FULL);
+            expireAfter(story, 0.6);
+            story.handshake(OTHER_CLIENT, VIP, TARGET);
+        });
+    }
+
+    @Test
+    void a_connection_is_reset_even_if_its_timeout_is_longer_than_idle_flows_are_remembered() {
+        run(Family.V4, story -> {
+            int timeout = Setup.TCP_MEMORY_SECONDS + 100;
+            story.pool(resetting(timeout));
+            story.handshake();
+            expireAfter(story, timeout + 0.5);
+            expireAfter(story, 0.6);
+            assertThat(isReset(story, CLIENT, VIP)).isTrue();
+        });
+    }
+
+    @Test
+    void a_replica_is_never_reset_and_a_takeover_restarts_the_idle_time() {
+        run(Family.V4, story -> {
+            story.pool(resetting(TIMEOUT));
+            story.carriedByPeer(TCP);
+            expireAfter(story, 2 * TIMEOUT);
+            assertThat(story.path().shadows().claim(PeerFlows.PEER, _ -> true)).isOne();
+            expireAfter(story, TIMEOUT - 1);
+            assertThat(isReset(story, CLIENT, VIP)).isFalse();
+            expireAfter(story, 2.1);
+            assertThat(isReset(story, CLIENT, VIP)).isTrue();
+        });
+    }
+
+    @Test
+    void a_peers_idle_reset_does_not_end_a_connection_that_is_active_here() {
+        run(Family.V4, story -> {
+            takeOver(story);
+            deleteOnPeer(story, DUE);
+            story.asks(story.tcp(CLIENT, VIP, ACK));
+        });
+    }
+
+    @Test
+    void a_peers_idle_reset_ends_a_connection_that_is_idle_here_too() {
+        run(Family.V4, story -> {
+            takeOver(story);
+            story.later(TIMEOUT);
+            deleteOnPeer(story, DUE);
+            assertIsResetByPeer(story);
+        });
+    }
+
+    @Test
+    void an_operator_on_a_peer_can_still_delete_an_active_connection() {
+        run(Family.V4, story -> {
+            takeOver(story);
+            deleteOnPeer(story, TIMEOUT / 2.0);
+            assertIsResetByPeer(story);
+        });
+    }
+
+    private static void takeOver(Story story) {
+        story.pool(resetting(TIMEOUT));
+        story.carriedByPeer(TCP);
+        Packet data = story.tcp(CLIENT, VIP, ACK);
+        story.client(data).promoting(TARGET).sent(story.forwarded(data));
+    }
+
+    private static void deleteOnPeer(Story story, double idleSeconds) {
+        FlowRecord flow =
+                PeerFlows.idle(PeerFlows.flow(story.family(), CLIENT, VIP, TARGET, TCP), Duration.ofMillis((long)
+                        (idleSeconds * 1000)));
+        story.path().shadows().remove(PeerFlows.PEER, List.of(flow.withCloseFlags(new CloseFlags(CloseFlags.DELETED))));
+    }
+
+    private static void assertIsResetByPeer(Story story) {
+        story.path().forgetSums(true);
+        Packet data = story.tcp(CLIENT, VIP, ACK);
+        story.client(data).answered(Reason.ENDED, Translated.reset(data));
+    }
+
+    private static Pooling resetting(int timeoutSeconds) {
+        return Pooling.NONE.withOptions(new ProxyOptions(timeoutSeconds, 0, 0, 0, 0, 0, true));
+    }
+
+    private static void keepIdleConnections(Story story, int proxy) {
+        BpfMap map = story.path().objects().map(MapShape.PROXY_OPTIONS);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment options = PoolAbi.ProxyOptions.LAYOUT.allocate(arena);
+            map.lookup(Installation.number(proxy, arena), options);
+            PoolAbi.ProxyOptions.RESETS_IDLE.set(options, 0);
+            map.update(Installation.number(proxy, arena), options);
+        }
+    }
+
+    /** Lets time pass, and waits until the expiry timer has examined all flows. */
+    private static void expireAfter(Story story, double seconds) {
+        story.later(seconds);
+        story.path().objects().startExpiry();
+        ExpiryTest.passAll(story);
+        story.path().rereadCounters();
+    }
+
+    /** Whether the connection has been reset as idle. Fails if its record is gone. */
+    private static boolean isReset(Story story, Role client, Role vip) {
+        return (story.flow(client, vip, TCP).orElseThrow().flags() & TIMED_OUT) == TIMED_OUT;
+    }
+
+    /** Returns the flow flags of all reported events, by the event's type. */
+    private static Map<Integer, List<Integer>> flagsOfEvents(Story story) {
+        Map<Integer, List<Integer>> flags = new HashMap<>();
+        try (RingBuffer ring = new RingBuffer(story.path().objects().map(MapShape.EVENTS))) {
+            ring.consume(
+                    event -> flags.computeIfAbsent(NodeAbi.Event.TYPE.getInt(event), _ -> new ArrayList<>())
+                            .add(NodeAbi.Event.FLAGS.getInt(event)),
+                    Integer.MAX_VALUE);
+        }
+        return flags;
+    }
+}

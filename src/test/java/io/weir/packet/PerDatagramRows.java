@@ -1,0 +1,448 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.NARROW_TARGET;
+import static io.weir.packet.Role.OTHER_TARGET;
+import static io.weir.packet.Role.OTHER_VIP;
+import static io.weir.packet.Role.ROUTER;
+import static io.weir.packet.Role.TARGET;
+import static io.weir.packet.Role.THIRD_TARGET;
+import static io.weir.packet.Role.VIP;
+import static io.weir.packet.Transport.UDP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.Reason;
+import io.weir.dataplane.abi.TargetAbi;
+import io.weir.engine.image.ServiceOptions.Flag;
+import io.weir.linux.bpf.BpfMap;
+import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import io.weir.model.Protocol;
+import io.weir.packet.Tables.State;
+import io.weir.stats.diagnosis.Prediction;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Test cases for {@code :per-datagram}, where each UDP datagram selects its own target. */
+final class PerDatagramRows {
+
+    private static final Pooling RANDOM = Pooling.of(Flag.PER_DATAGRAM.bit());
+    private static final Pooling TURNS = Pooling.of(Flag.PER_DATAGRAM.bit() | Flag.ROUND_ROBIN.bit());
+
+    /** More targets than one bucket of the flow table has room for. */
+    private static final int MANY = 40;
+
+    private static final int FIRST_UNUSED_INDEX = 2 * Role.values().length;
+
+    private enum Mode {
+        NAT("NAT", Modes.of()),
+        FULL_NAT("full NAT", FullNatRows.FULL_NAT),
+        DIRECT("direct return", DirectWay.ALL.getFirst().modes());
+
+        private final String words;
+        private final Modes modes;
+
+        Mode(String words, Modes modes) {
+            this.words = words;
+            this.modes = modes;
+        }
+    }
+
+    /** One UDP socket of CLIENT. */
+    private record Socket(Story story, Mode mode) {
+
+        void uses(Pooling pooling, Role... targets) {
+            PoolRows.pool(story, pooling, targets);
+        }
+
+        Packet datagram() {
+            return story.udp(CLIENT, VIP, 100);
+        }
+
+        Packet forwarded(Packet packet, Role target) {
+            return switch (mode) {
+                case NAT -> story.forwarded(packet, target);
+                case FULL_NAT -> Translated.usual(story).to(target).forwarded(packet);
+                case DIRECT -> packet.routed(target.side(), target);
+            };
+        }
+
+        /** Sends one datagram for each of these targets, and expects them to arrive in this order. */
+        void reaches(Role... targets) {
+            for (Role target : targets) {
+                story.client(datagram())
+                        .sentTo(
+                                target,
+                                datagram(),
+                                forwarded(datagram(), target).frame());
+            }
+        }
+
+        /** Sends a packet without checking the counters, and returns the target whose MAC it is sent to. */
+        Role sends(Packet packet) {
+            byte[] frame = story.path()
+                    .pass(story.hook(), Side.CLIENTS, packet.frame(), 0)
+                    .frame();
+            return receiver(frame);
+        }
+
+        Packet answer(Role target) {
+            Packet answer = story.udp(target, CLIENT, 100);
+            return mode == Mode.NAT ? answer : Translated.usual(story).reply(answer);
+        }
+
+        void isAnsweredBy(Role... targets) {
+            for (Role target : mode == Mode.DIRECT ? new Role[0] : targets) {
+                story.target(answer(target)).sent(Translated.usual(story).returned(answer(target)));
+            }
+        }
+
+        /** Checks the number of records, which only the NAT modes keep. None of them may be a connection. */
+        void hasRecords(int count) {
+            DataPathTables tables = story.path().tables();
+            assertThat(tables.count(State.PER_DATAGRAM)).isEqualTo(mode == Mode.DIRECT ? 0 : count);
+            assertThat(tables.read().halfOpen()).isEmpty();
+            assertThat(tables.flowCount()).isZero();
+        }
+    }
+
+    private PerDatagramRows() {}
+
+    static List<Row> all() {
+        return Stream.of(
+                        Stream.of(Mode.values()).map(PerDatagramRows::selection),
+                        Stream.of(Mode.values()).map(PerDatagramRows::limits),
+                        Stream.of(Mode.NAT, Mode.FULL_NAT).map(PerDatagramRows::answers),
+                        Stream.of(changes(), others()))
+                .flatMap(lists -> lists.flatMap(List::stream))
+                .toList();
+    }
+
+    private static Row row(Mode mode, String sentence, Consumer<Socket> test) {
+        return Row.of("per datagram, in " + mode.words + ": " + sentence, story -> {
+            story.forwardBy(mode.modes);
+            test.accept(new Socket(story, mode));
+        });
+    }
+
+    private static Role receiver(byte[] frame) {
+        return Stream.of(Role.values())
+                .filter(role -> Arrays.equals(role.mac().bytes(), 0, 6, frame, 0, 6))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static List<Row> selection(Mode mode) {
+        return List.of(
+                row(mode, "round robin rotates by weight, answers return, and no flow is ever confirmed", socket -> {
+                    socket.uses(TURNS, TARGET, OTHER_TARGET, TARGET, THIRD_TARGET);
+                    for (int round = 0; round < 3; round++) {
+                        socket.reaches(TARGET, OTHER_TARGET, TARGET, THIRD_TARGET);
+                        socket.isAnsweredBy(THIRD_TARGET, TARGET, OTHER_TARGET, TARGET);
+                        socket.story().later(1.5);
+                    }
+                    socket.isAnsweredBy(TARGET);
+                    socket.hasRecords(3);
+                }),
+                row(mode, "without round robin, targets are chosen at random by weight", socket -> {
+                    socket.uses(RANDOM, TARGET, TARGET, OTHER_TARGET, TARGET);
+                    List<Role> reached = Stream.generate(() -> socket.sends(socket.datagram()))
+                            .limit(400)
+                            .toList();
+                    assertThat(reached).containsOnly(TARGET, OTHER_TARGET);
+                    // The mean is 100, and the bounds are seven standard deviations away from it.
+                    assertThat(Collections.frequency(reached, OTHER_TARGET)).isBetween(39, 161);
+                    socket.hasRecords(2);
+                }),
+                row(mode, "all fragments of a datagram reach one target, and do not advance round robin", socket -> {
+                    socket.uses(TURNS, TARGET, OTHER_TARGET);
+                    List<Role> reached = new ArrayList<>();
+                    for (int identification = 1; identification <= 16; identification++) {
+                        Packet datagram = socket.datagram().withIdentification(identification);
+                        Role target = socket.sends(datagram.pieces(40).getFirst());
+                        for (int i = 0; i < 3; i++) {
+                            assertThat(socket.story()
+                                            .path()
+                                            .pass(
+                                                    socket.story().hook(),
+                                                    Side.CLIENTS,
+                                                    datagram.pieces(40).get(i).frame(),
+                                                    0)
+                                            .frame())
+                                    .isEqualTo(socket.forwarded(datagram, target)
+                                            .pieces(40)
+                                            .get(i)
+                                            .frame());
+                        }
+                        reached.add(target);
+                    }
+                    assertThat(reached).containsOnly(TARGET, OTHER_TARGET);
+                    socket.reaches(TARGET, OTHER_TARGET);
+                }),
+                row(mode, "a failed target gets no further datagram, but its late answer returns", socket -> {
+                            socket.uses(TURNS, TARGET, OTHER_TARGET);
+                            socket.reaches(TARGET, OTHER_TARGET);
+                            socket.uses(TURNS, OTHER_TARGET);
+                            socket.reaches(OTHER_TARGET, OTHER_TARGET);
+                            socket.isAnsweredBy(TARGET);
+                            socket.story().weights();
+                            socket.story().client(socket.datagram()).dropped(Reason.NO_TARGET);
+                        })
+                        .counting(Reason.NO_TARGET),
+                row(mode, "an ICMP error about an answer reaches a target", socket -> {
+                    Story story = socket.story();
+                    socket.uses(TURNS, TARGET);
+                    socket.reaches(TARGET);
+                    Packet error = FullNatRows.error(story, ROUTER, VIP, story.udp(VIP, CLIENT, 100));
+                    Packet expected = mode == Mode.DIRECT
+                            ? error
+                            : FullNatRows.error(
+                                    story, mode == Mode.NAT ? ROUTER : Modes.HOST, TARGET, socket.answer(TARGET));
+                    story.client(error)
+                            .sentTo(
+                                    TARGET,
+                                    error,
+                                    expected.routed(Side.SERVERS, TARGET)
+                                            .with(TARGET.mac(), Side.SERVERS.mac())
+                                            .frame());
+                }));
+    }
+
+    private static List<Row> limits(Mode mode) {
+        return List.of(
+                row(mode, "each datagram counts against the rate limit, also if it comes in fragments", socket -> {
+                            Story story = socket.story();
+                            story.node(setup -> setup.withLimits(LimitRows.sources(1, 3)));
+                            socket.uses(TURNS, TARGET);
+                            socket.datagram().pieces(40).forEach(socket::sends);
+                            socket.reaches(TARGET, TARGET);
+                            story.client(socket.datagram()).dropped(Reason.SOURCE_LIMITED);
+                            story.later(1.1);
+                            socket.reaches(TARGET);
+                            story.client(socket.datagram()).dropped(Reason.SOURCE_LIMITED);
+                        })
+                        .counting(Reason.SOURCE_LIMITED),
+                row(mode, "datagrams do not count against :max-connections", socket -> {
+                    socket.uses(
+                            TURNS.withLimits(Map.of(TARGET, 1, OTHER_TARGET, 1)), TARGET, TARGET, TARGET, OTHER_TARGET);
+                    socket.reaches(TARGET, TARGET, TARGET, OTHER_TARGET);
+                    assertThat(socket.sends(socket.story().syn(CLIENT, VIP))).isEqualTo(TARGET);
+                }));
+    }
+
+    private static List<Row> answers(Mode mode) {
+        return List.of(
+                row(mode, "only a target that got a datagram can answer, until the UDP timeout", socket -> {
+                            Story story = socket.story();
+                            socket.uses(TURNS, TARGET, OTHER_TARGET);
+                            socket.reaches(TARGET);
+                            story.target(socket.answer(OTHER_TARGET)).passed(Reason.NOT_SERVICE);
+                            story.later(Setup.UDP_SECONDS - 1);
+                            socket.isAnsweredBy(TARGET);
+                            story.later(Setup.UDP_SECONDS + 1);
+                            story.target(socket.answer(TARGET)).passed(Reason.NOT_SERVICE);
+                            socket.reaches(OTHER_TARGET, TARGET);
+                            socket.isAnsweredBy(TARGET);
+                        })
+                        .counting(Reason.NOT_SERVICE),
+                row(mode, "a fragmented answer returns", socket -> {
+                    socket.uses(TURNS, TARGET, OTHER_TARGET);
+                    socket.reaches(TARGET, OTHER_TARGET);
+                    Packet answer = socket.answer(TARGET);
+                    for (int i = 0; i < 2; i++) {
+                        socket.story()
+                                .target(answer.pieces(64).get(i))
+                                .sent(Translated.usual(socket.story())
+                                        .returned(answer)
+                                        .pieces(64)
+                                        .get(i));
+                    }
+                }),
+                row(mode, "a target's ICMP error reaches the client", socket -> {
+                    Story story = socket.story();
+                    socket.uses(TURNS, TARGET, OTHER_TARGET);
+                    socket.reaches(TARGET, OTHER_TARGET);
+                    for (Role target : List.of(TARGET, OTHER_TARGET)) {
+                        Packet quoted =
+                                socket.forwarded(socket.datagram(), target).withHops(64);
+                        story.target(portUnreachable(target, mode == Mode.NAT ? CLIENT : Modes.HOST, quoted))
+                                .sent(portUnreachable(VIP, CLIENT, socket.datagram())
+                                        .routed(Side.CLIENTS, CLIENT));
+                    }
+                }));
+    }
+
+    private static Packet portUnreachable(Role from, Role to, Packet quoted) {
+        boolean v4 = quoted.family() == Family.V4;
+        return Packet.between(
+                quoted.family(),
+                from,
+                to,
+                new Transport.Icmp(quoted.family(), v4 ? 3 : 1, v4 ? 3 : 4, 0, quoted.network()));
+    }
+
+    private static void usesManyTargets(Socket socket) {
+        Story story = socket.story();
+        socket.uses(TURNS, TARGET);
+        List<Integer> slots = IntStream.range(0, 2 * MANY)
+                .mapToObj(slot -> FIRST_UNUSED_INDEX + slot % MANY)
+                .toList();
+        story.node(setup -> setup.withSlots(new Setup.Slice(Setup.GROUP, story.family()), slots));
+        List<IpAddress> targets =
+                IntStream.range(0, MANY).mapToObj(n -> addTarget(story, n)).toList();
+        for (IpAddress target : targets) {
+            byte[] frame = story.path()
+                    .pass(story.hook(), Side.CLIENTS, socket.datagram().frame(), 0)
+                    .frame();
+            assertThat(Dissector.text(frame)).contains("> " + target + " ");
+        }
+        socket.hasRecords(MANY);
+        for (IpAddress target : targets) {
+            Packet answer = socket.answer(TARGET).outOf(target, TARGET.port());
+            assertThat(story.path()
+                            .pass(story.hook(), Side.SERVERS, answer.frame(), 0)
+                            .frame())
+                    .as("answer of %s", target)
+                    .isEqualTo(Translated.usual(story).returned(answer).frame());
+        }
+    }
+
+    /** Adds a copy of TARGET with another address to the table of targets, and returns that address. */
+    private static IpAddress addTarget(Story story, int n) {
+        IpAddress first = TARGET.address(story.family());
+        IpAddress address = new IpAddress(story.family(), first.high(), first.low() + 100 + n);
+        BpfMap map = story.path().objects().map(MapShape.TARGETS);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment target = TargetAbi.Target.LAYOUT.allocate(arena);
+            map.lookup(Installation.number(Setup.index(TARGET, story.family()), arena), target);
+            Addresses.put(TargetAbi.Target.ADDRESS, target, address);
+            map.update(Installation.number(FIRST_UNUSED_INDEX + n, arena), target);
+        }
+        return address;
+    }
+
+    private static List<Row> changes() {
+        return List.of(
+                row(Mode.NAT, "turning it on ends an existing flow within a second", socket -> {
+                    Story story = socket.story();
+                    story.exchange();
+                    socket.uses(TURNS, OTHER_TARGET, TARGET);
+                    story.later(1.1);
+                    story.client(socket.datagram())
+                            .ending(TARGET)
+                            .sent(socket.forwarded(socket.datagram(), OTHER_TARGET));
+                    socket.reaches(TARGET, OTHER_TARGET);
+                    socket.isAnsweredBy(TARGET, OTHER_TARGET);
+                }),
+                row(Mode.NAT, "after it is turned off, a socket keeps one target, and late answers return", socket -> {
+                    socket.uses(TURNS, OTHER_TARGET, TARGET);
+                    socket.reaches(OTHER_TARGET, TARGET);
+                    socket.uses(Pooling.NONE, TARGET);
+                    socket.story().exchange();
+                    socket.isAnsweredBy(OTHER_TARGET);
+                }),
+                row(Mode.NAT, "a peer's flow does not bind a socket to its target", socket -> {
+                    socket.uses(TURNS, OTHER_TARGET, TARGET);
+                    socket.story().carriedByPeer(UDP);
+                    socket.reaches(OTHER_TARGET, TARGET, OTHER_TARGET);
+                }),
+                row(Mode.NAT, "a change of the mode applies to the next datagram", socket -> {
+                    socket.uses(TURNS, TARGET);
+                    socket.reaches(TARGET);
+                    socket.story().forwardBy(Mode.FULL_NAT.modes);
+                    Socket changed = new Socket(socket.story(), Mode.FULL_NAT);
+                    changed.reaches(TARGET);
+                    changed.isAnsweredBy(TARGET);
+                    changed.hasRecords(1);
+                }));
+    }
+
+    private static List<Row> others() {
+        return List.of(
+                row(Mode.NAT, "one socket gets the answers of 40 targets", PerDatagramRows::usesManyTargets),
+                row(Mode.NAT, "answers come from the VIP that the socket used last", socket -> {
+                    Story story = socket.story();
+                    story.node(setup -> setup.with(Setup.vip(OTHER_VIP, story.family(), Setup.PROXY, Setup.GROUP)));
+                    socket.uses(TURNS, TARGET);
+                    for (Role vip : List.of(VIP, OTHER_VIP, VIP)) {
+                        story.asks(story.udp(CLIENT, vip, 100));
+                        story.target(socket.answer(TARGET)).sent(story.returned(socket.answer(TARGET), vip, CLIENT));
+                    }
+                    socket.hasRecords(1);
+                }),
+                row(Mode.NAT, "the answer of a target on this host is translated at egress", socket -> {
+                            socket.uses(TURNS, TARGET, OTHER_TARGET);
+                            socket.reaches(TARGET, OTHER_TARGET);
+                            socket.story().answers(socket.answer(TARGET));
+                        })
+                        .at(Hook.EGRESS),
+                row(Mode.NAT, "TCP connections of the same proxy keep their target", socket -> {
+                    socket.uses(TURNS, TARGET, OTHER_TARGET);
+                    PoolRows.connects(socket.story(), 1, TARGET);
+                    socket.story()
+                            .asks(PoolRows.from(
+                                    socket.story(), 1, socket.story().tcp(CLIENT, VIP, Transport.ACK)));
+                }),
+                row(Mode.NAT, "a route with persistence keeps a client at one target", socket -> {
+                    Story story = socket.story();
+                    story.node(setup -> setup.with(new Setup.SourceRoute(
+                            Setup.PROXY,
+                            CLIENT.address(story.family()),
+                            story.family().bits(),
+                            Setup.GROUP,
+                            true)));
+                    socket.uses(TURNS, TARGET, OTHER_TARGET);
+                    Role target = socket.sends(socket.datagram());
+                    socket.reaches(target, target, target);
+                }),
+                row(Mode.NAT, "explain reports how the target is chosen, and does not advance round robin", socket -> {
+                            socket.uses(RANDOM, TARGET);
+                            assertThat(socket.story().explain(Protocol.UDP).choice())
+                                    .isEqualTo(Prediction.Choice.DATAGRAM);
+                            assertThat(socket.story().explain(Protocol.TCP).choice())
+                                    .isEqualTo(Prediction.Choice.HASH);
+                            socket.uses(TURNS, TARGET, OTHER_TARGET);
+                            socket.reaches(TARGET);
+                            Prediction next = socket.story().explain(Protocol.UDP);
+                            assertThat(next.choice()).isEqualTo(Prediction.Choice.TURN);
+                            assertThat(next.target().orElseThrow().address())
+                                    .isEqualTo(
+                                            OTHER_TARGET.address(socket.story().family()));
+                            socket.reaches(OTHER_TARGET);
+                        })
+                        .at(Hook.XDP),
+                row(Mode.FULL_NAT, "a datagram that this host fragments counts once against the rate limit", socket -> {
+                            Story story = socket.story();
+                            story.node(setup -> setup.withLimits(LimitRows.sources(1, 1)));
+                            socket.uses(TURNS, NARROW_TARGET);
+                            Packet large = story.udp(CLIENT, VIP, 1450).withoutDontFragment();
+                            List<Packet> expected =
+                                    socket.forwarded(large, NARROW_TARGET).pieces(FragmentationRows.NARROW_PIECE);
+                            FragmentationRows.split(
+                                    story, Side.CLIENTS, large, 2, (step, i) -> step.sent(expected.get(i)));
+                            story.client(socket.datagram()).dropped(Reason.SOURCE_LIMITED);
+                        })
+                        .in(Family.V4)
+                        .counting(Reason.FRAGMENTED, Reason.SOURCE_LIMITED),
+                row(Mode.FULL_NAT, "targets of the other family rotate, and their answers return", socket -> {
+                    socket.story().pool(TURNS);
+                    Crossing first = Crossing.start(socket.story(), Crossing.MODES, TARGET, OTHER_TARGET);
+                    List<Crossing> both = List.of(first, first.to(OTHER_TARGET));
+                    for (int round = 0; round < 2; round++) {
+                        both.forEach(flow -> flow.asks(socket.datagram()));
+                        both.forEach(flow -> flow.answers(flow.reply(flow.datagram(100))));
+                    }
+                    socket.hasRecords(2);
+                }));
+    }
+}
