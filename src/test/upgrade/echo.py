@@ -1,4 +1,4 @@
-"""Echoes what each connection sends: echo.py ADDRESS PORT."""
+"""Echoes what each connection sends: echo.py ADDRESS PORT. Answers datagrams on PORT and the next port with the port's number."""
 
 import socket
 import sys
@@ -11,6 +11,15 @@ def echo(connection):
             connection.sendall(data)
 
 
+def answer(port):
+    with socket.socket(type=socket.SOCK_DGRAM) as datagrams:
+        datagrams.bind((sys.argv[1], port))
+        while True:
+            datagrams.sendto(b"%d" % port, datagrams.recvfrom(100)[1])
+
+
+for offset in range(2):
+    threading.Thread(target=answer, args=(int(sys.argv[2]) + offset,), daemon=True).start()
 with socket.create_server((sys.argv[1], int(sys.argv[2])), backlog=128) as server:
     while True:
         threading.Thread(target=echo, args=(server.accept()[0],), daemon=True).start()

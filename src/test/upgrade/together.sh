@@ -3,6 +3,7 @@
 # Runs a node of an earlier revision and a node of this one in one cluster: together.sh REVISION. Established connections move from one node
 # to the other and back. Fails if a connection is lost. Needs root, git, openssl and python3.
 # If the earlier revision does not support full NAT, it must not receive full-NAT connections, and they must count as unprotected.
+# The same applies to connections from IPv6 to IPv4, which are open all the time and must not hinder the replication of the others.
 set -euo pipefail
 
 revision=${1:?"say which revision the other node has, such as a tag"}
@@ -69,6 +70,8 @@ plug new front clients 192.0.2.2
 plug old back servers 10.77.2.1
 plug new back servers 10.77.2.2
 plug server eth0 servers 10.77.2.9
+ip -n weirmix-client address add fd77:1::9/64 dev eth0 nodad
+ip -n weirmix-new address add fd77:1::2/64 dev front nodad
 
 # Routes all packets of both directions through the given node.
 lead() {
@@ -98,6 +101,10 @@ expected=unprotected files=("$work/new.edn")
 sed -i 's/^{:proxies \[/&{:name "full" :mode :full-nat :source-addresses ["10.77.2.2"] :listen {:interfaces ["front"] :address "192.0.2.81" :port 80}\
     :default-target {:ip "10.77.2.9" :port 8080}}/' "${files[@]}"
 ip -n weirmix-client route add 192.0.2.81 via 192.0.2.2
+withheld=5 files=("$work/new.edn") # the number of connections that clients.py holds
+[[ ! -e $old/bpf/packet/cross_family.h ]] || withheld=0 files+=("$work/old.edn")
+sed -i 's/^{:proxies \[/&{:name "cross" :mode :full-nat :source-addresses ["10.77.2.2"] :listen {:interfaces ["front"] :address "fd77:1::2" :port 80}\
+    :default-target {:ip "10.77.2.9" :port 8080}}/' "${files[@]}"
 
 # Do not use in_host: a background function is a subshell, whose child would outlive the cleanup.
 nsenter --net=/run/netns/weirmix-server python3 "$here/echo.py" 10.77.2.9 8080 &
@@ -107,10 +114,20 @@ for host in old new; do
 	processes+=($!)
 done
 # shellcheck disable=SC2317 # await calls it
-held() { in_host "$1" curl -s http://127.0.0.1:9090/metrics | awk '$1 == "lb_cluster_conntrack_sync" && $2 >= 20 { held = 1 } END { exit !held }'; }
+held() { metric "$1" lb_cluster_conntrack_sync ">= 20"; }
 # shellcheck disable=SC2317 # await calls it
 together() { in_host new curl -s http://127.0.0.1:9090/metrics | grep -q '^lb_cluster_nodes_total{state="alive",*} 2'; }
+# Whether a metric of a node satisfies a comparison, such as "== 0".
+# shellcheck disable=SC2317 # await calls it
+metric() { in_host "$1" curl -s http://127.0.0.1:9090/metrics | awk -v name="$2" "\$1 == name && \$2 $3 { found = 1 } END { exit !found }"; }
 await "both nodes know each other" together
+await "the node of this revision is ready" grep -q "ready:" "$work/new.log"
+nsenter --net=/run/netns/weirmix-client python3 "$here/clients.py" hold fd77:1::2 80 >"$work/cross.log" 2>&1 &
+cross=$!
+processes+=("$cross")
+await "the connections across families are open" grep -q connected "$work/cross.log"
+await "$withheld connections across families are unprotected" metric new lb_unprotected_connections "== $withheld"
+await "the earlier node holds only the others" metric old lb_cluster_conntrack_sync "== 5 - $withheld"
 nsenter --net=/run/netns/weirmix-client python3 "$here/talk.py" 192.0.2.80 80 30 >"$work/talk.log" 2>&1 &
 talk=$!
 processes+=("$talk")
@@ -123,11 +140,9 @@ nsenter --net=/run/netns/weirmix-client python3 "$here/talk.py" 192.0.2.81 80 1 
 full=$!
 processes+=("$full")
 # shellcheck disable=SC2317 # await calls it
-unprotected() { in_host new curl -s http://127.0.0.1:9090/metrics | awk '$1 == "lb_unprotected_connections" && $2 >= 20 { found = 1 } END { exit !found }'; }
+unprotected() { metric new lb_unprotected_connections ">= 20 + $withheld"; }
 # shellcheck disable=SC2317 # await calls it
-replicated() {
-	held old && in_host new curl -s http://127.0.0.1:9090/metrics | awk '$1 == "lb_unprotected_connections" && $2 == 0 { found = 1 } END { exit !found }'
-}
+replicated() { held old && metric new lb_unprotected_connections "== $withheld"; }
 await "connections in full NAT are $expected" "$expected"
 kill -USR1 "$talk" || true # if the client has already failed, its log has the reason
 status=0
@@ -139,4 +154,7 @@ in_host new curl -s http://127.0.0.1:9090/metrics | grep '^lb_unprotected_connec
 kill -USR1 "$full" || true
 wait "$full" || status=$?
 echo "in full NAT: $(<"$work/full.log")"
+kill -USR1 "$cross" || true
+wait "$cross" || status=$?
+echo "across families: $(tail -n 1 "$work/cross.log")"
 exit "$status"

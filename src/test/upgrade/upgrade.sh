@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Upgrades a node under traffic. upgrade.sh REVISION runs that revision of this repository, kills it, and starts the current version on its
-# pinned maps. Fails if a connection is lost or miscounted. Needs root, git and python3. Takes three minutes, mostly to build the revision.
+# pinned maps. Then it reloads with keys that the revision may lack. Fails if a connection is lost or miscounted, or if one of those keys has
+# no effect. Needs root, git and python3. Takes three minutes, mostly to build the revision.
 set -euo pipefail
 
 revision=${1:?"say which revision to upgrade from, such as a tag"}
@@ -43,12 +44,12 @@ await() {
 	exit 1
 }
 
-# Waits until the proxy has this many open connections.
+# Waits until the proxy "web" has this many open connections.
 await_open() {
 	local open
 	for ((i = 0; i < 10; i++)); do
 		open=$("${lb[@]}" "$new/weir" status --json |
-			python3 -c 'import json, sys; print(json.load(sys.stdin)["targets"][0]["volume"]["active"])')
+			python3 -c 'import json, sys; print(*(t["volume"]["active"] for t in json.load(sys.stdin)["targets"] if t["proxy-name"] == "web"))')
 		if ((open == $1)); then
 			echo "open connections: $open"
 			return
@@ -86,6 +87,8 @@ for end in client:10.77.1 server:10.77.2; do
 	ip -n "weirup-${end%%:*}" link set eth0 up
 	ip -n "weirup-${end%%:*}" route add default via "${end#*:}.1"
 done
+ip -n weirup-lb address add fd77:1::1/64 dev front nodad
+ip -n weirup-client address add fd77:1::2/64 dev eth0 nodad
 
 "${server[@]}" python3 "$here/echo.py" 10.77.2.2 8080 &
 processes+=($!)
@@ -96,6 +99,9 @@ await "ready:" "$work/old.log"
 talk=$!
 processes+=("$talk")
 await connected "$work/talk.log"
+"${client[@]}" python3 "$here/clients.py" idle 192.0.2.80 80 >"$work/idle.log" 2>&1 &
+processes+=($!)
+await connected "$work/idle.log"
 sleep 3 # let traffic run before the kill
 kill -9 "$former"
 wait "$former" 2>/dev/null || true
@@ -103,7 +109,31 @@ wait "$former" 2>/dev/null || true
 processes+=($!)
 await "ready:" "$work/new.log"
 grep -o "adopted .*" "$work/new.log"
-await_open 20 # the connections that talk.py keeps open
+await_open 21 # the 20 connections that talk.py keeps open, and the idle one
+
+# The new keys must work on the adopted maps. :on-idle applies to the adopted connections too, and must end only the idle one.
+cat >"$work/web.edn" <<EDN
+{:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}
+            :default-target {:ip "10.77.2.2" :port 8080} :connection-timeout-sec 5 :on-idle :reset}
+           {:name "cross" :listen {:interfaces ["front"] :address "fd77:1::1" :port 80}
+            :default-target {:ip "10.77.2.2" :port 8080} :mode :full-nat :cross-family true}
+           {:name "spread" :listen {:interfaces ["front"] :address "192.0.2.80" :port 53 :protocols [:udp]}
+            :default-target ["10.77.2.2:8080" "10.77.2.2:8081"] :per-datagram true}]
+ :settings {:pin-path "$pins" :admin-api {:enabled true}}}
+EDN
+"${lb[@]}" "$new/weir" reload -c "$work/web.edn"
+"${client[@]}" python3 "$here/clients.py" datagrams 192.0.2.80 53
+"${client[@]}" python3 "$here/clients.py" hold fd77:1::1 80 >"$work/cross.log" 2>&1 &
+cross=$!
+processes+=("$cross")
+await connected "$work/cross.log"
+await "was reset" "$work/idle.log"
+tail -n 1 "$work/idle.log"
+await_open 20
+kill -USR1 "$cross"
+await "still work" "$work/cross.log"
+echo "across families: $(tail -n 1 "$work/cross.log")"
+
 kill -USR1 "$talk" || true # if the client has already failed, its log has the reason
 status=0
 wait "$talk" || status=$?

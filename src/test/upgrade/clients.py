@@ -1,0 +1,60 @@
+"""Clients for the keys that earlier revisions lack: clients.py KIND ADDRESS PORT. Each exits with 1 if it fails.
+
+hold       opens five connections, and uses them again after SIGUSR1
+idle       opens a connection, and waits until it is reset
+datagrams  sends datagrams from one socket, which both of echo.py's UDP ports must answer
+"""
+
+import signal
+import socket
+import sys
+
+LONGEST_SECONDS = 600
+
+
+def exchange(connection):
+    connection.sendall(b"x")
+    if connection.recv(1) != b"x":
+        sys.exit("the connection was closed")
+
+
+def connect(service, count):
+    connections = [socket.create_connection(service, timeout=10) for _ in range(count)]
+    for connection in connections:
+        exchange(connection)
+    print("connected", flush=True)
+    return connections
+
+
+def hold(service):
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+    connections = connect(service, 5)
+    signal.sigwait([signal.SIGUSR1])
+    for connection in connections:
+        exchange(connection)
+    print(f"{len(connections)} connections still work")
+
+
+def idle(service):
+    (connection,) = connect(service, 1)
+    connection.settimeout(None)
+    try:
+        sys.exit(f"got {connection.recv(1)} in place of a reset")
+    except ConnectionResetError:
+        print("the idle connection was reset")
+
+
+def datagrams(service):
+    servers = set()
+    with socket.socket(type=socket.SOCK_DGRAM) as client:
+        client.settimeout(10)
+        client.connect(service)
+        for _ in range(50):
+            client.send(b"x")
+            servers.add(client.recv(100))
+    print(f"50 datagrams of one socket were answered by {len(servers)} servers")
+    sys.exit(len(servers) != 2)
+
+
+signal.alarm(LONGEST_SECONDS)  # the script that waits for this client may have been killed
+{"hold": hold, "idle": idle, "datagrams": datagrams}[sys.argv[1]]((sys.argv[2], int(sys.argv[3])))
