@@ -91,6 +91,7 @@ final class Failover implements Part {
         contenders.put(WEIR, WeirBalancer::new);
         contenders.put(FailoverOptions.FULL_NAT, WeirBalancer::inFullNat);
         contenders.put(FailoverOptions.BY_NAME, WeirBalancer::byName);
+        contenders.put(FailoverOptions.CROSS_FAMILY, WeirBalancer::acrossFamilies);
         contenders.keySet().retainAll(options.balancers());
         return contenders;
     }

@@ -23,6 +23,7 @@ record FailoverOptions(
     static final String WEIR = "weir";
     static final String FULL_NAT = "weir-full-nat";
     static final String BY_NAME = "weir-full-nat-sni";
+    static final String CROSS_FAMILY = "weir-cross-family";
     static final String CONNTRACKD = "nft+conntrackd";
 
     /** The failures that can be injected, in the order in which they run. The command line selects them by name. */
@@ -49,7 +50,7 @@ record FailoverOptions(
                 options.choice(
                         "--blows",
                         Arrays.stream(Scenario.values()).map(Scenario::word).toList()),
-                options.choice("--balancers", List.of(CONNTRACKD, WEIR, FULL_NAT, BY_NAME)),
+                options.choice("--balancers", List.of(CONNTRACKD, WEIR, FULL_NAT, BY_NAME, CROSS_FAMILY)),
                 options.number("--soak", 0),
                 options.number("--nice", 0));
     }

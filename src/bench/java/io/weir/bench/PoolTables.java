@@ -15,6 +15,7 @@ import io.weir.linux.bpf.MappedArray;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
+import io.weir.model.Mode;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -29,6 +30,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
     private static final Addresses NET = Addresses.V4;
     private static final int TARGETS = 8;
     private static final int FIRST_TARGET = 2;
+    private static final int SOURCES = 16;
     private static final int SLOTS = 4096;
     private static final int STORED_SECONDS = 3600;
 
@@ -63,6 +65,25 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
                 case MANY_DENIED -> deny(100_000, arena);
                 default -> {}
             }
+        }
+    }
+
+    /** Writes a TCP listener and a UDP listener with {@code :per-datagram}, both in this mode. */
+    void writePerDatagram(Mode mode) {
+        targets();
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
+            int flags = Flag.HAS_VIP.bit() | (mode == Mode.DSR ? Flag.DSR.bit() : 0);
+            if (mode == Mode.FULL_NAT) {
+                flags |= Flag.FULL_NAT.bit();
+                tables.addSources(NET, SOURCES);
+                ServiceAbi.Service.SOURCE_COUNTS.set(service, 0, SOURCES);
+                IntStream.range(0, SOURCES).forEach(n -> ServiceAbi.Service.SOURCES.set(service, n, 1 + n));
+            }
+            ServiceAbi.Service.FLAGS.set(service, flags);
+            tables.writeService(NET, WeirTables.TCP, service);
+            ServiceAbi.Service.FLAGS.set(service, flags | Flag.PER_DATAGRAM.bit());
+            tables.writeService(NET, WeirTables.UDP, service);
         }
     }
 

@@ -170,23 +170,35 @@ final class WeirTables implements AutoCloseable {
 
     /** Adds established full NAT flows, with the translated source addresses of {@link Addresses#translated}. */
     void installTranslatedFlows(Addresses net, int count, long jiffies) {
-        PortIndex.create(objects.maps(), sizes);
-        try (SettingsTable settings = new SettingsTable(map(MapShape.SETTINGS));
-                FlowTable table = new FlowTable(this::map, Optional.empty())) {
-            settings.writeSourcePorts(Addresses.FIRST_CLIENT_PORT, 1 << Addresses.PORT_BITS);
-            SourceTable sources = new SourceTable(this::map);
-            for (int flow = 0; flow < count; flow += 1 << Addresses.PORT_BITS) {
-                sources.number(IpAddress.ofBytes(net.translated().clientOf(flow)));
-            }
+        installTranslatedFlows(net, net, count, jiffies);
+    }
+
+    /** Adds established full NAT flows from the clients of one address family to the target of the same or the other. */
+    void installTranslatedFlows(Addresses clients, Addresses servers, int count, long jiffies) {
+        addSources(servers, Math.ceilDiv(count, 1 << Addresses.PORT_BITS));
+        int mode = FlowAbi.MODE_FULL_NAT | (clients.v4() == servers.v4() ? 0 : FlowAbi.MODE_CROSS_FAMILY);
+        try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
             writeHop(table.clientHop());
             table.add(
-                    net,
+                    new Addresses(clients.family(), clients.client(), clients.vip(), servers.target()),
                     protocol,
                     count,
-                    net.v4() ? 0 : 1,
+                    servers.v4() ? 0 : 1,
                     0,
                     jiffies,
-                    flow -> FlowAbi.Flow.MODE.set(flow, FlowAbi.MODE_FULL_NAT));
+                    flow -> FlowAbi.Flow.MODE.set(flow, mode));
+        }
+    }
+
+    /** Prepares the tables for full NAT. The source addresses get the numbers from 1 to {@code count}. */
+    void addSources(Addresses servers, int count) {
+        PortIndex.create(objects.maps(), sizes);
+        try (SettingsTable settings = new SettingsTable(map(MapShape.SETTINGS))) {
+            settings.writeSourcePorts(Addresses.FIRST_CLIENT_PORT, 1 << Addresses.PORT_BITS);
+        }
+        SourceTable sources = new SourceTable(this::map);
+        for (int source = 0; source < count; source++) {
+            sources.number(IpAddress.ofBytes(servers.translated().clientOf(source << Addresses.PORT_BITS)));
         }
     }
 

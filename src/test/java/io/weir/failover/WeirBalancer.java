@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -66,6 +67,21 @@ public final class WeirBalancer implements Balancer {
     /** Like {@link #inFullNat}, but routes every connection by SNI to a second port of the backends. */
     public static WeirBalancer byName(Rack rack, Place place, Path files) {
         return new WeirBalancer(rack, place, files, WeirBalancer::sniRoutes);
+    }
+
+    /** Like {@link #inFullNat}, but IPv4 clients reach the backends over IPv6, and IPv6 clients over IPv4. */
+    public static WeirBalancer acrossFamilies(Rack rack, Place place, Path files) {
+        return new WeirBalancer(rack, place, files, text -> swapTargets(fullNat(text)));
+    }
+
+    /** Exchanges the targets of the IPv4 proxy with those of the IPv6 proxy. */
+    private static String swapTargets(String text) {
+        Matcher targets = Pattern.compile("(?s)(:default-target [^}]*)(.*)(:default-target [^}]*)")
+                .matcher(text);
+        if (!targets.find()) {
+            throw new IllegalStateException("the example configuration does not have two proxies");
+        }
+        return targets.replaceFirst("$3$2$1");
     }
 
     /** Reloads a running balancer with the mode and the routes of {@link #byName}. */

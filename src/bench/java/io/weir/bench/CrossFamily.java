@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.bench;
+
+import io.weir.dataplane.abi.Reason;
+import io.weir.model.Plural;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Compares full NAT between IPv4 and IPv6 with full NAT within the client's address family. */
+final class CrossFamily implements Part {
+
+    private static final int CONNECTIONS = 1 << 20;
+    private static final int SAME_PROGRAM = 1;
+    private static final int CROSS_PROGRAM = 2;
+
+    private static final String SAME = "full NAT";
+    private static final String CROSS = "across families";
+
+    @Override
+    public String name() {
+        return "cross-family";
+    }
+
+    @Override
+    public String method() {
+        return "ns a packet of an established connection, as in 'packets', beside full NAT to a target of the client's family.";
+    }
+
+    @Override
+    public void run(Effort effort, Consumer<Row> rows) throws Exception {
+        try (Router router = new Router()) {
+            router.inside(Router.BALANCER, () -> {
+                try (Driver driver = new Driver()) {
+                    WeirTables.Wire wire = router.wire(driver);
+                    measure(driver, wire, Addresses.V6, effort, rows);
+                    measure(driver, wire, Addresses.V4, effort, rows);
+                }
+                return true;
+            });
+        }
+    }
+
+    private static void measure(
+            Driver driver, WeirTables.Wire wire, Addresses clients, Effort effort, Consumer<Row> rows) {
+        Addresses servers = clients.v4() ? Addresses.V6 : Addresses.V4;
+        try (WeirTables same = new WeirTables(CONNECTIONS, wire);
+                WeirTables cross = new WeirTables(CONNECTIONS, wire);
+                FlowTable sameFlows = new FlowTable(same::map, Optional.empty());
+                FlowTable crossFlows = new FlowTable(cross::map, Optional.empty())) {
+            driver.install(SAME_PROGRAM, same.xdp());
+            driver.install(CROSS_PROGRAM, cross.xdp());
+            same.installTranslatedFlows(clients, CONNECTIONS, driver.jiffies());
+            cross.installTranslatedFlows(clients, servers, CONNECTIONS, driver.jiffies());
+            for (Packets.Way way : List.of(Packets.Way.TO_TARGET, Packets.Way.TO_CLIENT)) {
+                boolean isReply = way == Packets.Way.TO_CLIENT;
+                Addresses samePackets = isReply ? clients.translated() : clients;
+                Addresses crossPackets = isReply ? servers.translated() : clients;
+                for (int flows : List.of(1 << 10, 1 << 17, 1 << 20)) {
+                    Map<String, Turns.Turn> turns = Map.of(
+                            SAME, Packets.segment(samePackets, SAME_PROGRAM, way, flows, () -> sameFlows.age(clients)),
+                            CROSS,
+                                    Packets.segment(
+                                            crossPackets, CROSS_PROGRAM, way, flows, () -> crossFlows.age(clients)));
+                    String name = "v%d client, %s, %s".formatted(clients.family(), way.text, Plural.of(flows, "flow"));
+                    Row row = new Turns(driver, effort).take(name, turns, Packets.XDP_REDIRECT);
+                    rows.accept(row.with(Goal.atMost(CROSS + " / " + SAME, row.ratio(CROSS, SAME), 1.5)));
+                }
+            }
+            same.requireOnly(Reason.NONE);
+            cross.requireOnly(Reason.NONE);
+        }
+    }
+}

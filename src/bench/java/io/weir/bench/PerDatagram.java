@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.bench;
+
+import io.weir.dataplane.abi.Reason;
+import io.weir.model.Mode;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** Compares a datagram for a listener with {@code :per-datagram} with a SYN, which also has to choose a target. */
+final class PerDatagram implements Part {
+
+    private static final int CONNECTIONS = 1 << 20;
+    private static final int PACKETS = 10_000;
+    private static final int PROGRAM = 1;
+    private static final Addresses NET = Addresses.V4;
+
+    private static final String SYN = "SYN";
+    private static final String ONE_SOCKET = "one socket";
+    private static final String NEW_SOCKETS = "new sockets";
+
+    @Override
+    public String name() {
+        return "per-datagram";
+    }
+
+    @Override
+    public String method() {
+        return "ns a packet as in 'packets', IPv4, eight targets: datagrams that all come from one socket, datagrams that each"
+                + " come from a new socket, and SYNs of new connections in the same mode.";
+    }
+
+    @Override
+    public void run(Effort effort, Consumer<Row> rows) throws Exception {
+        try (Router router = new Router()) {
+            router.inside(Router.BALANCER, () -> {
+                try (Driver driver = new Driver()) {
+                    WeirTables.Wire wire = router.wire(driver);
+                    for (Mode mode : Mode.values()) {
+                        rows.accept(measure(driver, wire, mode, effort));
+                    }
+                }
+                return true;
+            });
+        }
+    }
+
+    private static Row measure(Driver driver, WeirTables.Wire wire, Mode mode, Effort effort) {
+        try (WeirTables tables = new WeirTables(CONNECTIONS, wire)) {
+            new PoolTables(tables, driver, wire.hz()).writePerDatagram(mode);
+            driver.install(PROGRAM, tables.xdp());
+            List<Driver.Step> datagram = List.of(new Driver.Step(
+                    Frame.udp(NET, true, NET.vip(), Addresses.VIP_PORT, Frame.BYTES),
+                    Router.index(Router.CLIENT_SIDE)));
+            Map<String, Turns.Turn> turns = Map.of(
+                    SYN, turn(Packets.synAlone(NET), Driver.Pick.SEQUENCE),
+                    ONE_SOCKET, turn(datagram, Driver.Pick.SAME),
+                    NEW_SOCKETS, turn(datagram, Driver.Pick.SEQUENCE));
+            String name = ":mode :" + mode.name().toLowerCase(Locale.ROOT).replace('_', '-');
+            Row row = new Turns(driver, effort).take(name, turns, Packets.XDP_REDIRECT);
+            tables.requireOnly(Reason.NONE, Reason.HALF_OPEN_EVICTED);
+            return row.with(Goal.atMost(ONE_SOCKET + " / " + SYN, row.ratio(ONE_SOCKET, SYN), 1))
+                    .with(Goal.atMost(NEW_SOCKETS + " / " + SYN, row.ratio(NEW_SOCKETS, SYN), 1));
+        }
+    }
+
+    private static Turns.Turn turn(List<Driver.Step> steps, Driver.Pick pick) {
+        return new Turns.Turn(new Driver.Plan(NET, steps, pick, 1L << 30), PROGRAM, () -> {}, PACKETS);
+    }
+}
