@@ -3,13 +3,19 @@
  * Benchmark programs for the data path's flow table. They fill the table, age its flows as steady traffic would, and
  * measure the cost of a lookup alone. The baseline is a hash map with two entries per flow.
  */
-/* The functions of hook/hook.h are declared but not defined here, which is harmless because nothing calls them. */
+/* Most functions of hook/hook.h are declared but not defined here, which is harmless because nothing calls them. */
 #pragma clang diagnostic ignored "-Wundefined-internal"
 #include <stdbool.h>
 #include "flow/port_index.h"
 #include "flow/record.h"
 #include "output/next_hop.h"
 #include "plan.h"
+
+/* The packet parser comes with next_hop.h. Nothing calls it, but libbpf refuses an object with an undefined symbol. */
+static __always_inline __u32 hook_length(hook_context *context)
+{
+	return context->len;
+}
 
 struct pair_key {
 	__be32 source;
