@@ -139,6 +139,10 @@ final class ControlSite implements AutoCloseable {
         return Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT + portOffset);
     }
 
+    Conversation openUdp() throws IOException {
+        return Conversation.udp(site.client(), Site.VIP_V4, Site.PORT + portOffset);
+    }
+
     /** Opens a connection and returns the name of the server that answered. */
     String ask() {
         try (Conversation conversation = Conversation.tcp(

@@ -77,6 +77,25 @@ abstract class DrainCases {
         assertThat(console.weights()).isEqualTo(List.of(30, 70));
     }
 
+    @Test
+    void with_per_datagram_a_drain_takes_effect_at_once_and_does_not_wait_for_the_udp_timeout() throws Exception {
+        ControlSite control = shared.withNewService(
+                2, ":per-datagram true :algorithm :round-robin :udp-timeout-sec 600", ":drain-check-interval-ms 100");
+        Console console = control.console();
+        Endpoint target = control.target(2);
+        try (Conversation udp = control.openUdp()) {
+            assertThat(List.of(udp.ask(), udp.ask(), udp.ask(), udp.ask())).contains("web1", "web2");
+
+            console.post("drains", "{\"target\":\"" + target + "\",\"timeout-ms\":600000}");
+
+            assertThat(List.of(udp.ask(), udp.ask(), udp.ask(), udp.ask())).containsOnly("web1");
+            Await.until(
+                    "the drain is over",
+                    () -> console.drain(target).path("status").asText().equals("completed"));
+        }
+        console.delete("drains/" + target);
+    }
+
     /** Opens connections, returns those that reached the given server, and closes the others. */
     private static List<Conversation> openOn(String server, int opened, ControlSite control) throws IOException {
         List<Conversation> own = new ArrayList<>();
