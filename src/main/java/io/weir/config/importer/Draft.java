@@ -101,7 +101,8 @@ final class Draft {
         IpAddress.Family family = listener.address().family();
         String clients = family == IpAddress.Family.V6 ? "IPv6" : "IPv4";
         boolean translates = routing.pools().stream()
-                .allMatch(pool -> ":full-nat".equals(options.getOrDefault("mode", pool.options.get("mode"))));
+                .allMatch(pool ->
+                        ":full-nat".equals(options.getOrDefault("mode", pool.options.getOrDefault("mode", ""))));
         List<Pool> pools = routing.pools().stream()
                 .filter(pool -> !pool.options.containsKey("encapsulation"))
                 .filter(pool -> !translates || pool.mayServe(family))
