@@ -11,6 +11,7 @@ import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import io.weir.model.SourceUse;
 import io.weir.model.SourceUse.Origin;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -163,7 +164,7 @@ record SourceObstacles(
                 .map(
                         use -> "the source address " + use.address().orElseThrow() + " of " + proxy.name()
                                 + " does not move with the VIP, so its connections end at a failover: write :source-addresses with an address that keepalived moves");
-        return Stream.of(fixed, routed, missingHairpin(proxy, targets).stream())
+        return Stream.of(fixed, routed, repliesLeaveHost(proxy, targets), missingHairpin(proxy, targets).stream())
                 .flatMap(lines -> lines.map(Finding::warning));
     }
 
@@ -197,6 +198,22 @@ record SourceObstacles(
                 .map(
                         link -> "the source network of " + address + " overlaps " + link
                                 + ", whose hosts reach each other without a router: write an unused prefix in :source-networks");
+    }
+
+    /**
+     * Warns if a target on this host replies to a routed source address of this node. The replies would return from the
+     * router, and the data path trusts a local target's packets only on the loopback interface.
+     */
+    private Stream<String> repliesLeaveHost(Proxy proxy, Set<Endpoint> targets) {
+        List<Endpoint> local = targets.stream()
+                .filter(target -> host.has(target.address()))
+                .sorted()
+                .toList();
+        return SourceUses.of(proxy, settings, local, host, routes).stream()
+                .flatMap(use -> use.address().stream())
+                .filter(address -> settings.isInSourceNetwork(address) && !host.has(address))
+                .map(address -> "a target of " + proxy.name() + " is on this host, and its replies to " + address
+                        + " would leave the host: ip address add " + Cidr.of(address) + " dev lo");
     }
 
     private boolean isLeftBehindInFailover(SourceUse use, Set<Endpoint> targets, Optional<Set<IpAddress>> moving) {

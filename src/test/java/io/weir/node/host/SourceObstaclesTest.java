@@ -209,6 +209,20 @@ class SourceObstaclesTest {
     }
 
     @Test
+    void a_local_target_of_the_other_family_needs_the_routed_source_address_on_this_host() {
+        String settings = BGP + ":source-addresses [\"2001:db8:9::1\"] :source-networks [\"2001:db8:9::/64\"]";
+        Endpoint local = Endpoint.of("2001:db8::251", 80);
+
+        assertThat(Node.of(FULL, settings, local, local.address()).risks())
+                .singleElement()
+                .asString()
+                .endsWith("ip address add 2001:db8:9::1/128 dev lo");
+        assertThat(Node.of(FULL, settings, local, local.address(), IpAddress.parse("2001:db8:9::1"))
+                        .risks())
+                .isEmpty();
+    }
+
+    @Test
     void a_target_in_a_source_network_is_reported() {
         assertThat(Node.of(FULL, BGP + ":source-networks [\"10.0.0.0/28\"]", FAR)
                         .obstacles(true))
