@@ -16,6 +16,9 @@ record Address(int net, int host) {
     /** The network of the VIPs that BGP announces. */
     static final int ROUTED = 3;
 
+    /** The network of the source addresses that BGP announces. */
+    static final int SOURCES = 4;
+
     static final List<Address> CLIENTS = List.of(new Address(16, 10), new Address(16, 11), new Address(16, 12));
     static final Address ROUTED_CLIENT = new Address(17, 10);
     static final Address DENIED_CLIENT = new Address(18, 10);

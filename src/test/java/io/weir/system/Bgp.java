@@ -50,12 +50,27 @@ final class Bgp implements Steering {
             text.append("protocol kernel { merge paths on; %s { import none; export all; }; }\n"
                     .formatted(channel(family)));
             for (int node = 0; node < scenario.nodes(); node++) {
-                text.append(
-                        "protocol bgp from common { neighbor %s as 65001; passive on; %s { import all; export none; }; }\n"
-                                .formatted(Address.node(Address.FRONT, node).text(family), channel(family)));
+                for (int net : sessionNets()) {
+                    text.append(
+                            "protocol bgp from common { neighbor %s as 65001; passive on; %s { import where net %s [ %s+ ]; export none; }; }\n"
+                                    .formatted(
+                                            Address.node(net, node).text(family),
+                                            channel(family),
+                                            net == Address.FRONT ? "!~" : "~",
+                                            sourceNetwork(family)));
+                }
             }
         }
         bird(router, text.toString(), lab.file("router-bird.ctl"));
+    }
+
+    static String sourceNetwork(Family family) {
+        return new Address(Address.SOURCES, 0).network(family);
+    }
+
+    /** The router learns the VIPs in the front network, and the source networks where the servers are. */
+    private List<Integer> sessionNets() {
+        return scenario.has(Feature.SOURCE_NETWORKS) ? List.of(Address.FRONT, Address.BACK) : List.of(Address.FRONT);
     }
 
     private static String channel(Family family) {
@@ -84,15 +99,22 @@ final class Bgp implements Steering {
         awaitRoutes();
     }
 
-    private static String text(Node node) {
-        return COMMON.formatted(Address.node(Address.FRONT, node.index).text(Family.V4), 65001)
-                + Network.inBothFamilies(family -> """
-                protocol kernel { kernel table 179; learn; scan time 5; %s { import all; export none; }; }
-                protocol bgp from common {
-                    neighbor %s as 65000;
-                    %1$s { import none; export where source = RTS_INHERIT; next hop self; };
-                }""".formatted(
-                                channel(family), Address.router(Address.FRONT).text(family)));
+    private String text(Node node) {
+        StringBuilder text = new StringBuilder(
+                COMMON.formatted(Address.node(Address.FRONT, node.index).text(Family.V4), 65001));
+        for (Family family : Family.values()) {
+            text.append("protocol kernel { kernel table 179; learn; scan time 5; %s { import all; export none; }; }\n"
+                    .formatted(channel(family)));
+            for (int net : sessionNets()) {
+                text.append("""
+                        protocol bgp from common {
+                            neighbor %s as 65000;
+                            %s { import none; export where source = RTS_INHERIT; next hop self; };
+                        }
+                        """.formatted(Address.router(net).text(family), channel(family)));
+            }
+        }
+        return text.toString();
     }
 
     @Override
@@ -108,11 +130,15 @@ final class Bgp implements Steering {
         long vips = scenario.services().stream()
                 .mapToLong(service -> service.families().size())
                 .sum();
+        // In each family, a node announces the source network, and its own address if a proxy uses it.
+        boolean hasFullNat = scenario.services().stream().anyMatch(service -> service.has(Feature.FULL_NAT));
+        long sources = scenario.has(Feature.SOURCE_NETWORKS) ? Family.values().length * (hasFullNat ? 2L : 1L) : 0;
         OPERATIONS_SUCCEED.await(CONVERGENCE, () -> {
             String routes = router.run("ip -4 route show proto bird; ip -6 route show proto bird");
             long hops = Pattern.compile("via ").matcher(routes).results().count();
             return Violation.unless(
-                    hops == vips * announcing.size(), "the router should use " + announcing + ", but has " + routes);
+                    hops == (vips + sources) * announcing.size(),
+                    "the router should use " + announcing + ", but has " + routes);
         });
     }
 }

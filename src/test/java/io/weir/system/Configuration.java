@@ -17,6 +17,7 @@ import static io.weir.system.Feature.PORT_RANGE;
 import static io.weir.system.Feature.REVISION;
 import static io.weir.system.Feature.SERVER_RESETS;
 import static io.weir.system.Feature.SMALL_BACKLOG;
+import static io.weir.system.Feature.SOURCE_NETWORKS;
 import static io.weir.system.Feature.TARGET_CHECK;
 import static io.weir.system.Feature.TARGET_NAMES;
 import static io.weir.system.Feature.UDP;
@@ -95,11 +96,16 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                         strings(IntStream.range(0, scenario.nodes())
                                 .mapToObj(peer -> Address.node(net, peer).withPort(Family.V4, CLUSTER_PORT)))));
         if (!scenario.has(ONE_SWITCH)) {
-            Address source = scenario.has(BGP) ? Address.node(net, node) : new Address(net, 254);
+            Address source = scenario.has(BGP)
+                    ? Address.node(scenario.has(SOURCE_NETWORKS) ? Address.SOURCES : net, node)
+                    : new Address(net, 254);
             own.add(":source-addresses " + strings(Stream.of(Family.values()).map(source::text)));
         }
         if (scenario.has(BGP)) {
             own.add(":bgp {:enabled true :control-socket \"%s\"}".formatted(birdSocket));
+        }
+        if (scenario.has(SOURCE_NETWORKS)) {
+            own.add(":source-networks " + strings(Stream.of(Family.values()).map(Bgp::sourceNetwork)));
         }
         own.add(":xdp-mode "
                 + (scenario.has(XDP_NATIVE) ? ":native" : scenario.has(XDP_GENERIC) ? ":generic" : ":auto"));

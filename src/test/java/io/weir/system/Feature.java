@@ -115,15 +115,20 @@ enum Feature {
      * Datagrams exceed the MTU, so their senders fragment them, in IPv4 without DF. Weir must split those fragments
      * again for a tunnel or for IPv6.
      */
-    LARGE_DATAGRAMS(Kind.NEWER_OPTION);
+    LARGE_DATAGRAMS(Kind.NEWER_OPTION),
+
+    /** BGP routes the nodes' source addresses, so connections in full NAT must survive the node that opened them. */
+    SOURCE_NETWORKS(Kind.NEWER_SITE);
 
     /**
-     * The kinds of features. NETWORK, SITE, EVENT and ACCIDENT features apply to a whole scenario. The others apply to
+     * The kinds of features. NETWORK, SITE, NEWER_SITE, EVENT and ACCIDENT features apply to a whole scenario. The others apply to
      * a single service.
      */
     enum Kind {
         NETWORK,
         SITE,
+        /** A feature of the site that the last release does not support. */
+        NEWER_SITE,
         EVENT,
         /** A fault in a node's files or configuration revisions. */
         ACCIDENT,
@@ -173,7 +178,7 @@ enum Feature {
      */
     List<Feature> needs() {
         return switch (this) {
-            case THREE_NODES -> List.of(BGP);
+            case THREE_NODES, SOURCE_NETWORKS -> List.of(BGP);
             case ANNOUNCE_WHEN_HEALTHY -> List.of(BGP, HEALTH_CHECK);
             case SERVERS_ON_NODES -> List.of(FULL_NAT, HEALTH_CHECK);
             case CLIENTS_ON_NODES, SOURCE_ADDRESSES, CROSS_FAMILY -> List.of(FULL_NAT);
@@ -212,6 +217,9 @@ enum Feature {
             // CLIENTS_ON_NODES makes Weir listen on the loopback interface, which does not support native XDP.
             case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
             case PER_DATAGRAM -> List.of(HASHED_PERSISTENCE, STORED_PERSISTENCE);
+            // A server on a node may get its own replies back from the router. The node does not trust those, so it
+            // misses the server's FIN, as the manual says.
+            case SOURCE_NETWORKS -> List.of(SERVERS_ON_NODES);
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);
             case PROXY_V1 -> List.of(PROXY_V2);

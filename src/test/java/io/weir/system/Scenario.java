@@ -41,6 +41,16 @@ record Scenario(
             services.add(new Service(number, own));
         }
         services.replaceAll(service -> withNewerOptions(service, random));
+        for (Feature feature : Kind.NEWER_SITE.features()) {
+            if (random.nextBoolean()
+                    && features.containsAll(feature.needs())
+                    && services.stream()
+                            .allMatch(service -> Feature.areCompatible(union(service.features(), List.of(feature))))) {
+                features.add(feature);
+                services.replaceAll(
+                        service -> new Service(service.number(), union(service.features(), List.of(feature))));
+            }
+        }
         return new Scenario(seed, features, events, services, false).withAccidents();
     }
 
@@ -89,7 +99,9 @@ record Scenario(
     }
 
     Scenario withReleasedKeysOnly() {
-        return new Scenario(seed, features, events, services, true).without(Kind.NEWER_OPTION);
+        return new Scenario(seed, features, events, services, true)
+                .without(Kind.NEWER_OPTION)
+                .without(Kind.NEWER_SITE);
     }
 
     private Scenario without(Kind kind) {

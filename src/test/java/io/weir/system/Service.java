@@ -171,7 +171,7 @@ record Service(int number, Set<Feature> features) {
     List<Address> sourceAddresses() {
         if (has(BGP)) {
             return IntStream.range(0, 3)
-                    .mapToObj(node -> Address.node(serverNet(), node))
+                    .mapToObj(node -> Address.node(has(Feature.SOURCE_NETWORKS) ? Address.SOURCES : serverNet(), node))
                     .toList();
         }
         if (listsSourceAddresses()) {

@@ -96,6 +96,13 @@ class SystemScenariosTest {
     }
 
     @Test
+    void scenarios_for_an_earlier_version_have_no_source_networks() {
+        assertThat(scenarios(50)).anyMatch(scenario -> scenario.has(Feature.SOURCE_NETWORKS));
+        assertThat(scenarios(50).map(Scenario::withReleasedKeysOnly))
+                .noneMatch(scenario -> scenario.has(Feature.SOURCE_NETWORKS));
+    }
+
+    @Test
     void minimizing_a_scenario_keeps_the_prerequisites_of_the_event_that_fails() {
         Function<Scenario, Outcome> trial = scenario -> new Outcome(
                 scenario,
