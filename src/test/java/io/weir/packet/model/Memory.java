@@ -22,6 +22,9 @@ import java.util.TreeMap;
 /** The model's flows and counters. Times are in jiffies, and the clock advances only when a test advances it. */
 final class Memory {
 
+    /** A UDP flow is not confirmed if its client's port already has this many records that cannot be evicted. */
+    private static final int UDP_FLOWS_OF_PORT = 16;
+
     final Table table;
     final Map<PieceKey, Piece> pieces = new HashMap<>();
     private final Buckets<String> sourceBuckets = new Buckets<>();
@@ -194,6 +197,11 @@ final class Memory {
         List<Flow> others = table.ofPort(flow);
         if (others.stream().anyMatch(other -> other.isIn(Flow.CONFIRMED) && other.key.equals(flow.key))) {
             return Confirmation.ALREADY;
+        }
+        long unevictable =
+                others.stream().filter(other -> !other.isIn(Flow.HALF_OPEN)).count();
+        if (datagrams && !shadowed && unevictable >= UDP_FLOWS_OF_PORT) {
+            return Confirmation.FULL;
         }
         for (Flow other : others) {
             if (other.key.equals(flow.key) && (shadowed ? other.isIn(Flow.HALF_OPEN) : other.isIn(Flow.SHADOWED))) {
