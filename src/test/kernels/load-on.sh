@@ -8,6 +8,7 @@
 # the architecture; the default is this machine's. "running" means this machine's own kernel, and needs root.
 # COMMAND is any version of clang. One boot tests the programs of all given compilers. The default is the programs of the build.
 # CLASS is the fully qualified name of a test class. The class also runs in the guest, as ./weir test last built it.
+# The environment variable MEGABYTES shortens the transfers of CrossFamilyTest.
 # Finally prints one line per kernel. The exit code is 1 if a kernel failed, and 2 if a prerequisite is missing.
 set -euo pipefail
 
@@ -140,7 +141,7 @@ build_guest() {
     install "$HERE/enter-host.sh" "$HERE/trials.sh" "$GUEST"
     if ((${#tests[@]})); then
         test_command >"$GUEST/tests"
-        modules+=("${HOST_MODULES[@]}" dummy tun 8021q)
+        modules+=("${HOST_MODULES[@]}" dummy tun 8021q bridge)
     fi
     install_modules "$1" "$GUEST" "${modules[@]}"
 }
@@ -157,7 +158,7 @@ test_command() {
     "$JAVA_HOME/bin/javac" -cp "$class_path:$launcher" -d "$WORK/runner" "$HERE/RunTests.java"
     printf 'cd %q\nexport PATH=%q JAVA_HOME=%q\n' "$ROOT" "$PATH" "$JAVA_HOME"
     printf '%q ' "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
-        -Xmx300m -cp "$WORK/runner:$launcher:$class_path" RunTests "${tests[@]}"
+        -Xmx300m -Dweir.timeoutSeconds=600 ${MEGABYTES:+"-Dweir.megabytes=$MEGABYTES"} -cp "$WORK/runner:$launcher:$class_path" RunTests "${tests[@]}"
 }
 
 # Boots the guest and prints its output without terminal control sequences.

@@ -10,7 +10,9 @@ import java.util.function.Supplier;
 /** Waits until a condition is true. The default timeout is generous, so that slow machines do not fail tests. */
 public final class Await {
 
-    static final Duration LONG = Duration.ofSeconds(30);
+    /** An emulated machine needs much longer, so {@code load-on.sh} sets the property. */
+    static final Duration LONG = Duration.ofSeconds(Long.getLong("weir.timeoutSeconds", 30));
+
     private static final long SHORTEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 

@@ -178,13 +178,30 @@ class DirectReturnTest {
         }
     }
 
+    @Test
+    @Order(2)
+    void full_size_packets_without_df_are_fragmented_to_fit_the_tunnel() throws Exception {
+        Host client = office.client;
+        for (Tunnel tunnel : TUNNELS) {
+            try (Datagrams udp = client.withoutDontFragment(() -> Datagrams.open(client, Site.VIP_V4, tunnel.port()));
+                    Visit tcp = client.withoutDontFragment(() -> Visit.open(client, Site.VIP_V4, tunnel.bulkPort()))) {
+                int largestThatFits = 1472 - tunnel.overhead(Site.VIP_V4);
+                for (int bytes : List.of(1472, largestThatFits, largestThatFits + 1, 9000)) {
+                    udp.exchange(bytes);
+                }
+                tcp.greet(new byte[0]);
+                tcp.exchange(1);
+            }
+            assertThat(client.pathMtu(Site.VIP_V4)).as("%s", tunnel).isEqualTo(1500);
+        }
+    }
+
     /** Undoes the small MTU of the bulk test, so that the load balancer has to learn it again in the next mode. */
     @AfterParameterizedClassInvocation
     static void restoreMtu() {
         office.router.run("ip link set far mtu 1500");
         office.far.run("ip route change default via 10.80.1.1; ip -6 route change default via fd80:1::1");
-        List.of(office.balancer, office.client)
-                .forEach(host -> host.run("ip route flush cache; ip -6 route flush cache"));
+        List.of(office.balancer, office.client).forEach(Host::forgetPathMtus);
     }
 
     @Test

@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Runs {@link FullNatCases} and {@link ProxyProtocolCases} on one node for each attach mode. Full NAT comes first,
- * because it checks that IP forwarding is off, and the PROXY protocol with plain NAT turns it on.
+ * Runs several groups of tests on one node for each attach mode. Those of full NAT come first, because they must work
+ * while IP forwarding is off, and the tests with plain NAT turn it on.
  */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
@@ -54,9 +54,33 @@ class FullNatAndProxyProtocolTest {
 
     @Nested
     @Order(2)
+    class CrossFamily extends CrossFamilyCases {
+        CrossFamily() {
+            super(office, 2);
+        }
+    }
+
+    @Nested
+    @Order(3)
+    class Fragmentation extends FragmentationCases {
+        Fragmentation() {
+            super(office);
+        }
+    }
+
+    @Nested
+    @Order(4)
     class ProxyProtocol extends ProxyProtocolCases {
         ProxyProtocol() {
             super(office, mode, translation, version);
+        }
+    }
+
+    @Nested
+    @Order(5)
+    class PerDatagram extends PerDatagramCases {
+        PerDatagram() {
+            super(office);
         }
     }
 }

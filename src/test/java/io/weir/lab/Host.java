@@ -12,6 +12,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** A host of the lab: a network namespace. Programs run in it, and this process can open sockets in it. */
 public final class Host {
@@ -135,6 +137,26 @@ public final class Host {
     /** The number of established TCP sockets. */
     long established() {
         return run("ss -Htn state established").lines().count();
+    }
+
+    /** The path MTU that the kernel has learned for an address; 1500 if it has learned none. */
+    int pathMtu(String to) {
+        Matcher found = Pattern.compile(" mtu (?:lock )?(\\d+)").matcher(run("ip route get " + to));
+        return found.find() ? Integer.parseInt(found.group(1)) : 1500;
+    }
+
+    void forgetPathMtus() {
+        run("ip -4 route flush cache; ip -6 route flush cache");
+    }
+
+    /** Opens sockets whose IPv4 packets never have the DF flag. Accepted connections inherit that. */
+    <T> T withoutDontFragment(Callable<T> opening) {
+        run("sysctl -qw net.ipv4.ip_no_pmtu_disc=1");
+        try {
+            return beside(opening);
+        } finally {
+            run("sysctl -qw net.ipv4.ip_no_pmtu_disc=0");
+        }
     }
 
     /** Switches IP forwarding on. */

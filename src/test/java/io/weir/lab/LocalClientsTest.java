@@ -27,7 +27,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class LocalClientsTest {
 
-    private static final At LOOPBACK = new At("127.0.0.1", "::1");
+    private static final At LOOPBACK = Office.LOOPBACK;
     private static final String FULL = ":mode :full-nat :local-clients true";
     private static final int SERVED = Site.SERVER_PORT;
 
@@ -128,6 +128,28 @@ class LocalClientsTest {
                 assertThat(List.of(tcp.seen().server(), udp.seen().server()))
                         .as("a remote client at port %d", port)
                         .containsOnly("lb");
+            }
+        }
+    }
+
+    @Test
+    @Order(8)
+    void local_clients_reach_remote_targets_of_the_other_family() throws Exception {
+        String across = FULL + " :cross-family true";
+        Tenant.start(office.far, "far", SniSite.EXACT_PORT);
+        office.weir.reconfigure(office.configuration(
+                everywhere(91, List.of(Office.FAR.v4()), across)
+                        + everywhere(92, List.of(Office.FAR.v6()), across)
+                        + Office.proxies(95, Office.FAR.swapped(), SniSite.EXACT_PORT, FULL),
+                ""));
+        for (At address : List.of(LOOPBACK, Office.BALANCER)) {
+            assertServed(address, 91, "far");
+            assertServed(address, 92, "far");
+        }
+        for (String vip : Office.VIP.both()) {
+            try (Visit visit = Visit.open(office.balancer, vip, 95)) {
+                visit.greet(new byte[0]);
+                visit.exchange(1);
             }
         }
     }

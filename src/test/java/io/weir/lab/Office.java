@@ -3,11 +3,13 @@ package io.weir.lab;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.weir.model.Endpoint;
 import io.weir.model.Settings.XdpMode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -35,6 +37,11 @@ final class Office implements AutoCloseable {
             return address.contains(":") ? v6 : v4;
         }
 
+        /** Exchanges the two addresses, so that {@link #like} returns the one of the other family. */
+        At swapped() {
+            return new At(v6, v4);
+        }
+
         List<String> both() {
             return List.of(v4, v6);
         }
@@ -49,7 +56,8 @@ final class Office implements AutoCloseable {
     static final At FAR = new At("10.80.1.2", "fd80:1::2");
     static final At CONTAINER = new At("172.17.0.2", "fd17::2");
     static final At CONTAINERS_GATEWAY = new At("172.17.0.1", "fd17::1");
-    private static final At ROUTER = new At("192.0.2.254", "2001:db8::fe");
+    static final At LOOPBACK = new At("127.0.0.1", "::1");
+    static final At ROUTER = new At("192.0.2.254", "2001:db8::fe");
 
     final Lab lab = new Lab();
     final Host balancer = lab.host("lb");
@@ -87,18 +95,21 @@ final class Office implements AutoCloseable {
         }
     }
 
-    private Link plug(Host host, At at) {
+    /** Connects a host to the switch. */
+    Link plug(Host host, At at) {
         Link link = cable(fabric, "p-" + host.role(), host);
         fabric.run("ip link set p-" + host.role() + " master fabric");
         host.address("eth0", at.v4() + "/24", at.v6() + "/64");
         return link;
     }
 
-    private void behind(Host gateway, At its, Host host, At at) {
-        cable(gateway, host.role(), host);
+    /** Connects a host to a new interface of its gateway. The interface is named after the host. */
+    Link behind(Host gateway, At its, Host host, At at) {
+        Link link = cable(gateway, host.role(), host);
         gateway.address(host.role(), its.v4() + "/24", its.v6() + "/64");
         host.address("eth0", at.v4() + "/24", at.v6() + "/64");
         host.defaultRoute(its.v4(), its.v6());
+        return link;
     }
 
     private Link cable(Host from, String device, Host to) {
@@ -114,6 +125,21 @@ final class Office implements AutoCloseable {
                          :default-target {:ip "TARGET" :port %d} %s}
                         """.formatted(port, vip.contains(":") ? 6 : 4, vip, port, targetPort, keys)
                         .replace("TARGET", target.like(vip)))
+                .collect(Collectors.joining());
+    }
+
+    /** The EDN of one proxy for each of these VIPs, with the targets that the function returns for that VIP. */
+    static String proxies(At vips, int port, Function<String, List<Endpoint>> targets, String keys) {
+        return vips.both().stream()
+                .map(vip -> """
+                        {:name "p%d-%d" :listen {:interfaces ["eth0"] :address "%s" :port %d} :default-target [%s] %s}
+                        """.formatted(
+                        port,
+                        vip.contains(":") ? 6 : 4,
+                        vip,
+                        port,
+                        targets.apply(vip).stream().map("\"%s\""::formatted).collect(Collectors.joining(" ")),
+                        keys))
                 .collect(Collectors.joining());
     }
 

@@ -49,6 +49,9 @@ class PathMtuTest {
     private static final int NARROW = 1280;
     private static final int MEGABYTES = 4;
 
+    /** The port whose targets have the other address family than their VIP. */
+    private static final int ACROSS = 9001;
+
     /**
      * The subnet of one link in the chain of hosts. The end nearer the client has host number 1, and the other end has
      * host number 2. The VIPs are the load balancer's addresses on its client-side link.
@@ -165,6 +168,8 @@ class PathMtuTest {
                         echo("echo6", Site.VIP_V6, SERVERS.v6(2)),
                         echo("full", FULL_NAT.v4(), SERVERS.v4(2)).with(ProxyOption.MODE, Mode.FULL_NAT),
                         echo("full6", FULL_NAT.v6(), SERVERS.v6(2)).with(ProxyOption.MODE, Mode.FULL_NAT),
+                        across("across", FULL_NAT.v4(), SERVERS.v6(2)),
+                        across("across6", FULL_NAT.v6(), SERVERS.v4(2)),
                         byName("https", Site.VIP_V4, SERVERS.v4(2)),
                         byName("https6", Site.VIP_V6, SERVERS.v6(2))),
                 Settings.DEFAULT.withXdpMode(mode));
@@ -174,6 +179,12 @@ class PathMtuTest {
         Listen listen =
                 new Listen(List.of("left"), Site.ECHO_PORT, Optional.of(IpAddress.parse(vip)), Set.of(Protocol.TCP));
         return Site.proxy(name, listen, new Group(List.of(Target.of(Endpoint.of(server, Site.ECHO_PORT)))));
+    }
+
+    private static Proxy across(String name, String vip, String server) {
+        Listen listen = new Listen(List.of("left"), ACROSS, Optional.of(IpAddress.parse(vip)), Set.of(Protocol.TCP));
+        return Site.proxy(name, listen, new Group(List.of(Target.of(Endpoint.of(server, SniSite.EXACT_PORT)))))
+                .with(ProxyOption.MODE, Mode.FULL_NAT);
     }
 
     private static Proxy byName(String name, String vip, String server) {
@@ -197,7 +208,7 @@ class PathMtuTest {
     @AfterEach
     void widen() {
         narrow.mtu(1500);
-        List.of(client, server).forEach(end -> end.run("ip -4 route flush cache; ip -6 route flush cache"));
+        List.of(client, server).forEach(Host::forgetPathMtus);
     }
 
     @ParameterizedTest(name = "{0}, {1}")
@@ -210,8 +221,8 @@ class PathMtuTest {
 
         echo.returnsTo(client, family == 4 ? Site.VIP_V4 : Site.VIP_V6);
 
-        int clientLearned = pathMtu(client, family == 4 ? Site.VIP_V4 : Site.VIP_V6);
-        int serverLearned = pathMtu(server, family == 4 ? CLIENTS.v4(1) : CLIENTS.v6(1));
+        int clientLearned = client.pathMtu(family == 4 ? Site.VIP_V4 : Site.VIP_V6);
+        int serverLearned = server.pathMtu(family == 4 ? CLIENTS.v4(1) : CLIENTS.v6(1));
         Proof.say(
                 "%s: %d MB there and back over IPv%d past 1,280 bytes at %s; the client learned %d, the server %d",
                 mode, echo.megabytes(), family, place, clientLearned, serverLearned);
@@ -229,7 +240,7 @@ class PathMtuTest {
                 visit.greet(Visit.hello("a.test", 1700));
                 visit.exchange(1);
             }
-            assertThat(pathMtu(server, vip.contains(":") ? CLIENTS.v6(1) : CLIENTS.v4(1)))
+            assertThat(server.pathMtu(vip.contains(":") ? CLIENTS.v6(1) : CLIENTS.v4(1)))
                     .isEqualTo(NARROW);
         }
     }
@@ -241,15 +252,27 @@ class PathMtuTest {
 
         for (String vip : FULL_NAT.both()) {
             echo.returnsTo(client, vip);
-            assertThat(pathMtu(client, vip)).isEqualTo(NARROW);
-            assertThat(pathMtu(server, SOURCE.like(vip))).isEqualTo(NARROW);
+            assertThat(client.pathMtu(vip)).isEqualTo(NARROW);
+            assertThat(server.pathMtu(SOURCE.like(vip))).isEqualTo(NARROW);
         }
     }
 
-    /** The path MTU that the kernel has learned for an address; 1500 if it has learned none. */
-    private static int pathMtu(Host from, String to) {
-        String route = from.run("ip route get " + to);
-        var found = java.util.regex.Pattern.compile(" mtu (\\d+)").matcher(route);
-        return found.find() ? Integer.parseInt(found.group(1)) : 1500;
+    @ParameterizedTest
+    @EnumSource
+    void across_families_the_end_beyond_the_load_balancer_learns_an_mtu_that_differs_by_20_bytes(Place place)
+            throws Exception {
+        narrow(place);
+        boolean isNearClient = place == Place.CLIENT_SIDE || place == Place.CLIENT_CABLE;
+
+        for (String vip : FULL_NAT.both()) {
+            try (Visit visit = Visit.open(client, vip, ACROSS)) {
+                visit.greet(new byte[0]);
+                visit.exchange(1);
+            }
+            int clientsExtra = vip.contains(":") ? 20 : -20;
+            assertThat(client.pathMtu(vip)).isEqualTo(isNearClient ? NARROW : NARROW + clientsExtra);
+            assertThat(server.pathMtu(SOURCE.swapped().like(vip)))
+                    .isEqualTo(isNearClient ? NARROW - clientsExtra : NARROW);
+        }
     }
 }

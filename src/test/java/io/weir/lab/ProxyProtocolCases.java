@@ -39,6 +39,8 @@ abstract class ProxyProtocolCases {
     private static final int TO_NGINX = 80;
     private static final int TO_TENANT = 25;
     private static final int TO_BUSY = 26;
+    private static final int ACROSS_TO_NGINX = 81;
+    private static final int ACROSS_TO_TENANT = 27;
     private static final int BUSY_SERVER = 2626;
     private static final int BURST = 60;
 
@@ -114,6 +116,7 @@ abstract class ProxyProtocolCases {
                                 .count()
                         == 2);
         String keys = ":mode :%s :proxy-protocol :%s ".formatted(translation, version);
+        String across = ":mode :full-nat :proxy-protocol :" + version;
         office.weir.runOrReconfigure(office.configuration(
                 Office.proxies(TO_NGINX, Office.NEAR, 8080, keys)
                                 .replace(
@@ -121,6 +124,8 @@ abstract class ProxyProtocolCases {
                                         ":port 8080 :health-check {:type :http :interval-ms 1000 :timeout-ms 1000}")
                         + Office.proxies(TO_TENANT, Office.NEAR, 2525, keys)
                         + Office.proxies(TO_BUSY, Office.NEAR, BUSY_SERVER, keys)
+                        + Office.proxies(ACROSS_TO_NGINX, Office.NEAR.swapped(), 8080, across)
+                        + Office.proxies(ACROSS_TO_TENANT, Office.NEAR.swapped(), 2525, across)
                         + Office.proxies(
                                 SniSite.PORT,
                                 Office.NEAR,
@@ -134,12 +139,12 @@ abstract class ProxyProtocolCases {
         List.of(office.near, office.client).forEach(host -> host.run("nft flush ruleset"));
     }
 
-    private void assertNginxKnowsTheClient(String vip) throws IOException {
-        try (Visit visit = Visit.open(office.client, vip, TO_NGINX)) {
+    private void assertNginxKnowsTheClient(String vip, int port) throws IOException {
+        try (Visit visit = Visit.open(office.client, vip, port)) {
             visit.send("GET / HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
             assertThat(new String(visit.socket().getInputStream().readAllBytes(), US_ASCII))
                     .endsWith("\r\n\r\n%s %d %s %d"
-                            .formatted(Office.CLIENT.like(vip), visit.socket().getLocalPort(), vip, TO_NGINX));
+                            .formatted(Office.CLIENT.like(vip), visit.socket().getLocalPort(), vip, port));
         }
     }
 
@@ -161,8 +166,22 @@ abstract class ProxyProtocolCases {
     void servers_receive_the_client_and_vip_addresses_without_retransmissions() throws IOException {
         long timeouts = timeouts();
         for (String vip : Office.VIP.both()) {
-            assertNginxKnowsTheClient(vip);
+            assertNginxKnowsTheClient(vip, TO_NGINX);
             assertTenantIsReached(vip);
+        }
+        assertThat(timeouts()).isEqualTo(timeouts);
+    }
+
+    @Test
+    @Order(2)
+    void a_server_of_the_other_family_receives_the_real_client_and_vip_without_retransmissions() throws Exception {
+        long timeouts = timeouts();
+        for (String vip : Office.VIP.both()) {
+            assertNginxKnowsTheClient(vip, ACROSS_TO_NGINX);
+            assertThat(Visit.reached(office.client, vip, ACROSS_TO_TENANT, new byte[0]))
+                    .isEqualTo("tenant");
+            assertThat(Visit.reached(office.client, vip, ACROSS_TO_TENANT, Visit.hello("a.test", 30_000)))
+                    .isEqualTo("tenant");
         }
         assertThat(timeouts()).isEqualTo(timeouts);
     }
@@ -210,7 +229,7 @@ abstract class ProxyProtocolCases {
             List<Callable<Void>> all = new ArrayList<>();
             for (String vip : Office.VIP.both()) {
                 all.add(() -> {
-                    assertNginxKnowsTheClient(vip);
+                    assertNginxKnowsTheClient(vip, TO_NGINX);
                     return null;
                 });
                 all.add(() -> {

@@ -10,14 +10,16 @@ import io.weir.probe.Probe;
 import io.weir.testing.Edns;
 import io.weir.testing.LabTest;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests health checks against real Debian servers, and a database failover with a connected client. */
+/** Tests real Debian servers and clients: health checks, a database failover, and translation between families. */
 @LabTest
 @Tag("slow")
 class RealServersTest {
@@ -178,6 +180,54 @@ class RealServersTest {
                 "it writes again",
                 () -> psql("insert into seen select inet_server_addr()").end().status() == 0);
         assertThat(psql("select * from seen").finish()).containsExactly("10.80.1.2", "10.80.2.2");
+    }
+
+    @Test
+    void curl_dig_and_psql_reach_servers_of_the_other_address_family() {
+        Postgres.primary(host);
+        Nginx.serve(host);
+        Nginx.Asset asset = Nginx.asset(site.lab(), "asset", 20);
+        String longText = String.join(",", Collections.nCopies(12, "x".repeat(250)));
+        host.start(
+                        "dnsmasq",
+                        "--keep-in-foreground",
+                        "--conf-file=/dev/null",
+                        "--user=root",
+                        "--pid-file=",
+                        "--log-facility=-",
+                        "--no-resolv",
+                        "--no-hosts",
+                        "--edns-packet-max=4096",
+                        "--host-record=web.test,10.0.0.1",
+                        "--txt-record=long.test," + longText)
+                .await(line -> line.contains("started"));
+        Office.At server = new Office.At("10.80.1.2", "fd80:1::2").swapped();
+        Weir weir = new Weir(site.balancer(), "weir");
+        String proxies = Stream.of(53, 5432, Nginx.PORT)
+                .map(port ->
+                        Office.proxies(port, server, port, ":mode :full-nat").replace("eth0", "front"))
+                .collect(Collectors.joining());
+        weir.runOrReconfigure("{:proxies [%s] :settings {:pin-path \"%s\"}}".formatted(proxies, weir.pins()));
+
+        for (String vip : Office.VIP.both()) {
+            String curl = "curl -gsS http://" + Endpoint.of(vip, Nginx.PORT);
+            String dig = "dig +short +tries=1 @" + vip;
+            String psql = "psql -XAtq -U postgres -h " + vip;
+            prints(curl + "/name", "web1");
+            prints(curl + "/asset | cmp - " + site.lab().file(asset.name()) + " && echo same", "same");
+            prints(dig + " web.test", "10.0.0.1");
+            prints(dig + " +tcp web.test", "10.0.0.1");
+            // The answer is fragmented. With +ignore, dig does not fall back to TCP.
+            prints(dig + " +ignore +bufsize=4096 long.test TXT | tr -cd x | wc -c", "3000");
+            prints(psql + " -c 'select inet_server_addr()'", server.like(vip));
+            prints(psql + " -c 'select generate_series(1, 1000000)' | tail -n 1", "1000000");
+        }
+    }
+
+    private void prints(String command, String expected) {
+        String output = site.client().run(command).strip();
+        Proof.say("%s: %s", command, output);
+        assertThat(output).as(command).isEqualTo(expected);
     }
 
     private Program psql(String statement) {

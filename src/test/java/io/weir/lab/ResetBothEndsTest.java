@@ -2,18 +2,31 @@
 package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.testing.LabTest;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that Weir resets both ends of an idle connection in each forwarding mode. The client is behind NAT, and the
  * servers drop packets that conntrack considers invalid.
  */
 @LabTest
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ResetBothEndsTest {
 
     private static final String PROXIES = """
@@ -24,30 +37,86 @@ class ResetBothEndsTest {
             {:name "direct" :mode :dsr :listen {:interfaces ["eth0"] :address "198.51.100.80" :port 8001} :default-target "192.0.2.22:8001"}
             """;
 
+    /** The proxies of {@link #PROXIES}, and one with a limit of one connection, all with an idle timeout. */
+    private static final String RESETTING_IDLE =
+            (PROXIES + """
+            {:name "across" :mode :full-nat :listen {:address "2001:db8::80" :port 8004} :default-target "192.0.2.21:8001"}
+            {:name "single" :mode :full-nat :listen {:address "192.0.2.80" :port 8005} :when-no-target :reject
+             :default-target {:ip "192.0.2.21" :port 8005 :max-connections 1}}
+            """).replace(":listen", ":connection-timeout-sec 2 :on-idle :reset :listen") + """
+            {:name "kept" :mode :full-nat :connection-timeout-sec 2 :listen {:address "192.0.2.80" :port 8006} :default-target "192.0.2.21:8001"}
+            """;
+
     private final Lab lab = new Lab();
     private final Switch lan = new Switch(lab);
+    private final Host client = clientBehindMasquerade();
+    private final Host server = server("web", 21);
+    private final Host direct = server("direct", 22);
+    private final Host balancer = dualStackHost("lb", 1);
+    private final Weir weir = new Weir(balancer, "lb");
 
-    @AfterEach
+    @BeforeAll
+    void build() {
+        server.route("192.0.2.254/32", "192.0.2.1");
+        direct.address("lo", "198.51.100.80/32");
+        balancer.address("eth0", "192.0.2.80/32", "2001:db8::80/128");
+        Backend.start(server, "single", 8005);
+    }
+
+    @AfterAll
     void close() {
         lab.close();
     }
 
+    private void configure(String proxies, String xdpMode) {
+        weir.runOrReconfigure(
+                "{:proxies [%s] :settings {:pin-path \"%s\" :xdp-mode :%s :max-connections 2000 :admin-api {:enabled true}}}"
+                        .formatted(proxies, weir.pins(), xdpMode));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"generic", "tc"})
+    @Order(1)
+    void on_idle_reset_closes_both_ends_and_frees_the_slot_but_spares_an_active_connection(String xdpMode)
+            throws IOException {
+        configure(RESETTING_IDLE, xdpMode);
+        assertThat(weir.attachedAs("eth0")).isEqualTo(xdpMode);
+        // These two are the oldest connections, so they would be the first to be reset by mistake.
+        try (Conversation kept = Conversation.tcp(client, "192.0.2.80", 8006);
+                Conversation active = Conversation.tcp(client, "192.0.2.80", 8001)) {
+            kept.seen();
+            long began = System.nanoTime();
+            connectToTranslatingProxies();
+            lab.closes(Conversation.tcp(client, "198.51.100.80", 8001)).seen();
+            lab.closes(Conversation.tcp(client, "2001:db8::80", 8004)).seen();
+            Conversation idle = lab.closes(Conversation.tcp(client, "192.0.2.80", 8005));
+            idle.seen();
+            assertThatThrownBy(() -> Conversation.tcp(client, "192.0.2.80", 8005))
+                    .isInstanceOf(ConnectException.class);
+
+            Await.until("only the active and the kept connection are left", () -> {
+                assertThatCode(active::seen).doesNotThrowAnyException();
+                return client.established() == 2 && server.established() == 2 && direct.established() == 0;
+            });
+
+            assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(2));
+            assertThatThrownBy(idle::seen).hasMessageContaining("reset");
+            assertThat(List.of(kept.seen().server(), active.seen().server())).containsOnly("web");
+            try (Conversation next = Conversation.tcp(client, "192.0.2.80", 8005)) {
+                assertThat(next.seen().server()).isEqualTo("single");
+            }
+        }
+        Await.until("the server has closed its ends", () -> server.established() == 0);
+    }
+
+    /** Runs last, because it disconnects the client. */
     @Test
+    @Order(2)
     void a_reset_closes_both_ends_of_an_idle_connection_or_the_server_end_if_the_client_is_gone() throws IOException {
-        Host client = clientBehindMasquerade();
-        Host server = server("web", 21);
-        Host direct = server("direct", 22);
-        server.route("192.0.2.254/32", "192.0.2.1");
-        direct.address("lo", "198.51.100.80/32");
-        Host balancer = dualStackHost("lb", 1);
-        balancer.address("eth0", "192.0.2.80/32", "2001:db8::80/128");
-        Weir weir = new Weir(balancer, "lb");
-        weir.begin("{:proxies [%s] :settings {:pin-path \"%s\" :max-connections 2000 :admin-api {:enabled true}}}"
-                        .formatted(PROXIES, weir.pins()))
-                .await(line -> line.contains(" ready: "));
+        configure(PROXIES, "auto");
         Console console = new Console(balancer);
 
-        connectToTranslatingProxies(client);
+        connectToTranslatingProxies();
         lab.closes(Conversation.tcp(client, "198.51.100.80", 8001)).seen();
         Await.until("the servers have all connections", () -> server.established() == 4 && direct.established() == 1);
         console.put("health/full/192.0.2.21:8001", "{\"status\":\"unhealthy\"}");
@@ -59,7 +128,7 @@ class ResetBothEndsTest {
                 () -> client.established() + server.established() + direct.established() == 0);
 
         console.put("health/full/192.0.2.21:8001", "{\"status\":\"healthy\"}");
-        connectToTranslatingProxies(client);
+        connectToTranslatingProxies();
         Await.until("the server has all connections", () -> server.established() == 4);
         client.run("ip link set eth0 down");
         console.delete("connections?protocol=tcp");
@@ -67,7 +136,7 @@ class ResetBothEndsTest {
         assertThat(client.established()).isEqualTo(4);
     }
 
-    private void connectToTranslatingProxies(Host client) throws IOException {
+    private void connectToTranslatingProxies() throws IOException {
         lab.closes(Conversation.tcp(client, "2001:db8::80", 8001)).seen();
         for (int port : List.of(8001, 8002, 8003)) {
             lab.closes(Conversation.tcp(client, "192.0.2.80", port)).exchange("hello");
@@ -76,16 +145,16 @@ class ResetBothEndsTest {
 
     private Host clientBehindMasquerade() {
         Host router = dualStackHost("router", 254);
-        Host client = lab.host("client");
-        lab.link(router, "inside", client, "eth0");
+        Host host = lab.host("client");
+        lab.link(router, "inside", host, "eth0");
         router.address("inside", "10.9.0.1/24", "fd09::1/64");
-        client.address("eth0", "10.9.0.2/24", "fd09::2/64");
-        client.defaultRoute("10.9.0.1", "fd09::1");
+        host.address("eth0", "10.9.0.2/24", "fd09::2/64");
+        host.defaultRoute("10.9.0.1", "fd09::1");
         router.forward();
         router.route("198.51.100.80/32", "192.0.2.1");
         router.run("nft 'add table inet t; add chain inet t out { type nat hook postrouting priority srcnat; };"
                 + " add rule inet t out oifname eth0 meta l4proto tcp masquerade'");
-        return client;
+        return host;
     }
 
     private Host server(String role, int number) {

@@ -14,9 +14,11 @@ public final class TunnelEnd {
             #include <bpf/bpf_helpers.h>
             SEC("tc") int unwrap(struct __sk_buff *packet)
             {
-                unsigned char head[64];
+                unsigned char head[64] = {};
 
-                if (bpf_skb_load_bytes(packet, 0, head, sizeof(head)) || (head[12] != 0x86 && head[13] != 0))
+                /* A packet with the last bytes of a fragmented datagram can be shorter than "head". */
+                if ((bpf_skb_load_bytes(packet, 0, head, sizeof(head)) && bpf_skb_load_bytes(packet, 0, head, 48))
+                    || (head[12] != 0x86 && head[13] != 0))
                     return 0;
                 int v6 = head[12] == 0x86, protocol = v6 ? head[20] : head[23], length = v6 ? 40 : 20;
                 if (protocol == 17 && (v6 ? head[56] << 8 | head[57] : head[36] << 8 | head[37]) == 6080)

@@ -1,0 +1,339 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.within;
+
+import io.weir.cli.PinnedNode;
+import io.weir.lab.Conversation.Seen;
+import io.weir.lab.Office.At;
+import io.weir.model.Endpoint;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.PortUnreachableException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/**
+ * Tests IPv6 clients of IPv4 targets, and the reverse, in the {@link Office} network. Each VIP has only targets of the
+ * other address family.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+abstract class CrossFamilyCases {
+
+    private static final String FULL = ":mode :full-nat ";
+    private static final At FAR = Office.FAR.swapped();
+    private static final int SERVED = 8086;
+    private static final int BULK_SERVED = 7086;
+    private static final int NAMED_SERVED = 7087;
+    private static final int CLOSED = 7088;
+
+    private static final int TO_FAR = 60;
+    private static final int TO_NEAR = 61;
+    private static final int TO_THIS_HOST = 62;
+    private static final int TO_LOOPBACK = 63;
+    private static final int TO_CLOSED = 64;
+    private static final int BULK = 65;
+    private static final int BULK_TO_LOOPBACK = 66;
+    private static final int RETRYING = 67;
+    private static final int PERSISTENT = 68;
+    private static final int CROSSING = 69;
+    private static final int NOT_CROSSING = 70;
+
+    private final Office office;
+    private final int megabytes;
+
+    /** @param megabytes how much the test of path MTU discovery sends each way */
+    CrossFamilyCases(Office office, int megabytes) {
+        this.office = office;
+        this.megabytes = megabytes;
+    }
+
+    @BeforeAll
+    void build() {
+        office.far.withoutDontFragment(() -> Backend.start(office.far, "far", SERVED));
+        Backend.start(office.near, "near", SERVED);
+        // A wildcard UDP socket would answer from the address that the kernel prefers, so bind each address.
+        Stream.of(Office.BALANCER, Office.LOOPBACK)
+                .flatMap(at -> at.both().stream())
+                .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, SERVED)));
+        Tenant.start(office.far, "far", BULK_SERVED);
+        Tenant.start(office.far, "named", NAMED_SERVED);
+        Tenant.start(office.balancer, "lb", BULK_SERVED);
+        String route = ":sni-routes [{:sni-hostname \"a.test\" :target {:ip \"TARGET\" :port %d}}]";
+        office.weir.runOrReconfigure(office.configuration(
+                Office.proxies(TO_FAR, FAR, SERVED, FULL)
+                        + Office.proxies(TO_THIS_HOST, Office.BALANCER.swapped(), SERVED, FULL)
+                        + Office.proxies(TO_LOOPBACK, Office.LOOPBACK.swapped(), SERVED, FULL)
+                        + Office.proxies(TO_CLOSED, FAR, CLOSED, FULL)
+                        + Office.proxies(BULK, FAR, BULK_SERVED, FULL)
+                        + Office.proxies(BULK_TO_LOOPBACK, Office.LOOPBACK.swapped(), BULK_SERVED, FULL)
+                        + Office.proxies(SniSite.PORT, FAR, BULK_SERVED, FULL + route.formatted(NAMED_SERVED))
+                        + twoTargets(RETRYING, CLOSED, ":retries 1")
+                        + twoTargets(PERSISTENT, SERVED, ":session-persistence {:timeout-sec 600}")
+                        + toIpv4Target(TO_NEAR, ":addresses [\"192.0.2.80\" \"2001:db8::80\"]", "")
+                        + toIpv4Target(CROSSING, ":address :local", ":cross-family true")
+                        + toIpv4Target(NOT_CROSSING, ":address :local", ":when-no-target :reject"),
+                FullNatCases.API_AND_METRICS));
+    }
+
+    /** Returns proxies that alternate between the far server and this port of the near server. */
+    private static String twoTargets(int port, int nearPort, String keys) {
+        return Office.proxies(
+                Office.VIP,
+                port,
+                vip -> List.of(
+                        Endpoint.of(FAR.like(vip), SERVED),
+                        Endpoint.of(Office.NEAR.swapped().like(vip), nearPort)),
+                FULL + ":algorithm :round-robin " + keys);
+    }
+
+    private static String toIpv4Target(int port, String addresses, String keys) {
+        return """
+                {:name "p%d" :listen {:interfaces ["eth0"] :port %<d %s} :default-target "%s:%d" :mode :full-nat %s}
+                """.formatted(port, addresses, Office.NEAR.v4(), SERVED, keys);
+    }
+
+    /** Returns what the server sees of a TCP connection and of a UDP flow. */
+    private List<Seen> seen(String vip, int port) throws IOException {
+        try (Conversation tcp = Conversation.tcp(office.client, vip, port);
+                Conversation udp = Conversation.udp(office.client, vip, port)) {
+            return List.of(tcp.seen(), udp.seen());
+        }
+    }
+
+    @Test
+    void a_target_behind_a_router_sees_the_host_address_of_its_own_family() throws IOException {
+        for (String vip : Office.VIP.both()) {
+            assertThat(seen(vip, TO_FAR))
+                    .extracting(Seen::address)
+                    .containsOnly(Office.BALANCER.swapped().like(vip));
+        }
+    }
+
+    @Test
+    void an_ipv4_target_in_the_local_subnet_sees_the_ipv4_vip_for_clients_of_both_families() throws IOException {
+        for (String vip : Office.VIP.both()) {
+            assertThat(seen(vip, TO_NEAR)).extracting(Seen::address).containsOnly(Office.VIP.v4());
+        }
+    }
+
+    @Test
+    void a_listener_without_a_vip_serves_the_other_family_only_with_cross_family() throws IOException {
+        assertThat(seen(Office.BALANCER.v6(), CROSSING))
+                .extracting(Seen::server)
+                .containsOnly("near");
+        assertThat(seen(Office.BALANCER.v4(), NOT_CROSSING))
+                .extracting(Seen::server)
+                .containsOnly("near");
+        assertThatThrownBy(() -> Conversation.tcp(office.client, Office.BALANCER.v6(), NOT_CROSSING))
+                .isInstanceOf(ConnectException.class);
+    }
+
+    /**
+     * The router limits only the packets that it forwards to the two ends. So each sender gets its ICMP errors from
+     * the far side of the load balancer, in the other address family.
+     */
+    @Test
+    void both_ends_discover_a_path_mtu_of_1400_and_every_byte_arrives() throws Exception {
+        limitRouterTo1400("add");
+        try {
+            for (String vip : Office.VIP.both()) {
+                exchange(vip, BULK, megabytes);
+                int clientMtu = office.client.pathMtu(vip);
+                int serverMtu = office.far.pathMtu(Office.BALANCER.swapped().like(vip));
+                // The headers of IPv6 are 20 bytes longer than those of IPv4.
+                assertThat(List.of(clientMtu, serverMtu))
+                        .isEqualTo(vip.contains(":") ? List.of(1420, 1380) : List.of(1380, 1420));
+                Proof.say(
+                        "%s: %d MB each way between %s and %s, every byte compared; path MTU %d at the client, %d at the server",
+                        office.weir.attachedAs("eth0"), megabytes, vip, FAR.like(vip), clientMtu, serverMtu);
+            }
+        } finally {
+            limitRouterTo1400("del");
+            List.of(office.client, office.far).forEach(Host::forgetPathMtus);
+        }
+    }
+
+    private void limitRouterTo1400(String addOrDel) {
+        for (int family : List.of(4, 6)) {
+            office.router.run("ip route %s %s dev client mtu lock 1400; ip route %1$s %s dev far mtu lock 1400"
+                    .formatted(addOrDel, Office.CLIENT.of(family), Office.FAR.of(family)));
+        }
+    }
+
+    private void exchange(String vip, int port, int megabytes) throws Exception {
+        try (Visit visit = Visit.open(office.client, vip, port)) {
+            visit.greet(new byte[0]);
+            visit.exchange(megabytes);
+        }
+    }
+
+    /** The sizes cross the limits of 1,280 and 1,500 bytes, in both families and for requests as well as answers. */
+    @Test
+    void no_datagram_is_lost_whether_the_sender_or_weir_fragments_it() throws IOException {
+        for (String vip : Office.VIP.both()) {
+            try (Datagrams udp = office.client.withoutDontFragment(() -> Datagrams.open(office.client, vip, TO_FAR))) {
+                udp.exchange(5000); // a fragmented datagram can open a flow
+                for (int bytes = 1190; bytes <= 1490; bytes++) {
+                    udp.exchange(bytes);
+                }
+                udp.exchange(1);
+                udp.exchange(60_000);
+            }
+        }
+    }
+
+    @Test
+    void a_closed_port_of_the_target_refuses_tcp_and_udp_clients() {
+        for (String vip : Office.VIP.both()) {
+            assertThatThrownBy(() -> Conversation.tcp(office.client, vip, TO_CLOSED))
+                    .isInstanceOf(ConnectException.class);
+            for (int bytes : List.of(1, 1000, 3000)) {
+                try (Datagrams udp = Datagrams.open(office.client, vip, TO_CLOSED)) {
+                    assertThatThrownBy(() -> udp.exchange(bytes)).isInstanceOf(PortUnreachableException.class);
+                }
+            }
+        }
+    }
+
+    @Test
+    void the_server_name_selects_a_route_to_the_other_family() throws Exception {
+        for (String vip : Office.VIP.both()) {
+            assertThat(Visit.reached(office.client, vip, SniSite.PORT, Visit.hello("b.test", 0)))
+                    .isEqualTo("far");
+            try (Visit visit = Visit.open(office.client, vip, SniSite.PORT)) {
+                assertThat(visit.greet(Visit.hello("a.test", 1700))).isEqualTo("named");
+                visit.exchange(1);
+            }
+        }
+        List.of(office.client, office.far).forEach(Host::forgetPathMtus);
+    }
+
+    @Test
+    void a_refused_syn_is_retried_at_another_target_without_a_retransmission() throws IOException {
+        long timeouts = SniSite.counted(office.client, "TcpExtTCPSynRetrans");
+        for (String vip : Office.VIP.both()) {
+            long refusals = SniSite.counted(office.near, "TcpOutRsts");
+            assertThat(serversOfSixConnections(vip, RETRYING)).containsOnly("far");
+            assertThat(SniSite.counted(office.near, "TcpOutRsts")).isGreaterThan(refusals);
+        }
+        assertThat(SniSite.counted(office.client, "TcpExtTCPSynRetrans")).isEqualTo(timeouts);
+    }
+
+    @Test
+    void stored_persistence_keeps_a_client_on_one_target_despite_round_robin() throws IOException {
+        for (String vip : Office.VIP.both()) {
+            List<String> servers = serversOfSixConnections(vip, PERSISTENT);
+            assertThat(servers).containsOnly(servers.getFirst());
+        }
+    }
+
+    private List<String> serversOfSixConnections(String vip, int port) throws IOException {
+        List<String> servers = new ArrayList<>();
+        while (servers.size() < 6) {
+            try (Conversation tcp = Conversation.tcp(office.client, vip, port)) {
+                servers.add(tcp.seen().server());
+            }
+        }
+        return servers;
+    }
+
+    @Test
+    void a_target_on_the_load_balancer_is_reached_at_a_host_address_and_at_a_loopback_address() throws Exception {
+        for (String vip : Office.VIP.both()) {
+            for (int port : List.of(TO_THIS_HOST, TO_LOOPBACK)) {
+                assertThat(seen(vip, port)).extracting(Seen::server).containsOnly("lb");
+            }
+            exchange(vip, BULK_TO_LOOPBACK, 1);
+        }
+        List.of(office.client, office.balancer).forEach(Host::forgetPathMtus);
+    }
+
+    /** An open connection, and its four addresses with their ports as the commands print them. */
+    private record Listed(String client, String listener, String source, String target) {}
+
+    private Listed open(String vip) throws IOException {
+        Conversation open = office.lab.closes(Conversation.tcp(office.client, vip, TO_FAR));
+        return new Listed(
+                text(Office.CLIENT.like(vip), open.local().getPort()),
+                text(vip, TO_FAR),
+                text(Office.BALANCER.swapped().like(vip), open.seen().client().getPort()),
+                text(FAR.like(vip), SERVED));
+    }
+
+    /** Runs last, so that no other test takes the slower path of a trace. */
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void trace_connections_and_explain_show_each_address_in_its_own_family() throws IOException {
+        Program trace = office.weir.start(List.of(), "trace", "-n", "1000");
+        trace.await(line -> line.contains("tracing"));
+        Listed ipv4 = open(Site.VIP_V4);
+        Listed ipv6 = open(Site.VIP_V6);
+        Program explain = office.weir.start(List.of(), "explain", ipv6.client(), ipv6.listener());
+        List<String> connections = office.weir.ask("connections");
+
+        for (Listed one : List.of(ipv4, ipv6)) {
+            trace.await(line -> hasInOrder(line, one.client(), one.listener(), "=>", one.source(), one.target()));
+            trace.await(line -> hasInOrder(line, one.target(), one.source(), "=>", one.listener(), one.client()));
+            assertThat(connections)
+                    .anySatisfy(line ->
+                            assertThat(line).contains(one.client(), one.listener(), one.source(), one.target()));
+        }
+        assertThat(explain.finish())
+                .anyMatch(line -> hasInOrder(line, "target", ipv6.target()))
+                .anyMatch(line -> hasInOrder(line, "the target sees", ipv6.source()));
+        trace.stop();
+    }
+
+    @Test
+    void explain_predicts_the_target_and_the_source_address_of_a_new_connection() {
+        for (String vip : Office.VIP.both()) {
+            var answer = new Console(office.balancer)
+                    .get("explain?client=%s&vip=%s"
+                            .formatted(Office.CLIENT.like(vip), text(vip, TO_FAR))
+                            .replace("[", "%5B")
+                            .replace("]", "%5D"));
+            assertThat(answer.path("target").asText()).isEqualTo(text(FAR.like(vip), SERVED));
+            assertThat(answer.path("source").asText())
+                    .isEqualTo(Office.BALANCER.swapped().like(vip));
+            assertThat(answer.path("next-hop").asText())
+                    .isEqualTo(Office.ROUTER.swapped().like(vip));
+        }
+    }
+
+    @Test
+    void status_counts_the_share_of_a_target_once_although_it_serves_both_families() {
+        assertThat(office.weir.directly(PinnedNode::status).listeners())
+                .filteredOn(listener -> listener.address().endsWith(":" + TO_FAR))
+                .hasSize(4)
+                .allSatisfy(listener -> assertThat(listener.targets().values())
+                        .singleElement()
+                        .satisfies(share -> assertThat(share).isCloseTo(100, within(0.1))));
+    }
+
+    private static String text(String address, int port) {
+        return Endpoint.of(address, port).toString();
+    }
+
+    private static boolean hasInOrder(String line, String... parts) {
+        int at = 0;
+        for (String part : parts) {
+            at = line.indexOf(part, at);
+            if (at < 0) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.lab.Office.At;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Tests IPv4 packets without DF that exceed the MTU in full NAT. One host of the {@link Office} network is behind a link
+ * of the load balancer with an MTU of 1,400. That host is a target of one proxy, and a client of another.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class FragmentationCases {
+
+    private static final At NARROW = new At("172.18.0.2", "fd18::2");
+    private static final At GATEWAY = new At("172.18.0.1", "fd18::1");
+    private static final int SERVED = 8089;
+    private static final int BULK_SERVED = 7089;
+
+    private static final String PROXY = """
+            {:name "p%d" :mode :full-nat :listen {:interfaces ["eth0" "narrow"] :address "192.0.2.80" :port %<d}
+             :default-target {:ip "%s" :port %d}}
+            """;
+
+    /** Which packets must be made smaller. */
+    enum Direction {
+        TO_THE_TARGET(50, NARROW.v4()),
+        TO_THE_CLIENT(52, Office.FAR.v4()),
+        TO_AN_IPV6_TARGET(54, NARROW.v6());
+
+        private final int port;
+        private final String target;
+
+        Direction(int port, String target) {
+            this.port = port;
+            this.target = target;
+        }
+
+        int bulkPort() {
+            return port + 1;
+        }
+    }
+
+    private final Office office;
+    private Host narrow;
+
+    FragmentationCases(Office office) {
+        this.office = office;
+    }
+
+    @BeforeAll
+    void build() {
+        narrow = office.lab.host("narrow");
+        office.behind(office.balancer, GATEWAY, narrow, NARROW).mtu(1400);
+        // Announce the MSS of a link of 1,500 bytes, or the other end would send small segments from the start.
+        narrow.run("ip route change default via %s advmss 1460; ip -6 route change default via %s advmss 1440"
+                .formatted(GATEWAY.v4(), GATEWAY.v6()));
+        narrow.run("ip route add %s dev eth0 advmss 1460; ip route add %s dev eth0 advmss 1440"
+                .formatted(GATEWAY.v4(), GATEWAY.v6()));
+        for (Host server : List.of(narrow, office.far)) {
+            server.withoutDontFragment(() -> {
+                Tenant.start(server, server.role(), BULK_SERVED);
+                return Backend.start(server, server.role(), SERVED);
+            });
+        }
+        StringBuilder proxies = new StringBuilder();
+        for (Direction direction : Direction.values()) {
+            proxies.append(PROXY.formatted(direction.port, direction.target, SERVED))
+                    .append(PROXY.formatted(direction.bulkPort(), direction.target, BULK_SERVED));
+        }
+        office.weir.runOrReconfigure(office.configuration(proxies.toString(), FullNatCases.API_AND_METRICS));
+    }
+
+    @AfterEach
+    void forgetPathMtus() {
+        List.of(office.client, office.far).forEach(Host::forgetPathMtus);
+    }
+
+    private Host client(Direction direction) {
+        return direction == Direction.TO_THE_CLIENT ? narrow : office.client;
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void no_large_datagram_without_df_is_lost(Direction direction) throws IOException {
+        Host client = client(direction);
+        try (Datagrams udp = client.withoutDontFragment(() -> Datagrams.open(client, Site.VIP_V4, direction.port))) {
+            for (int bytes : List.of(1440, 1372, 1373, 1401, 1472, 1473, 9000, 60_000)) {
+                udp.exchange(bytes);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void tcp_without_df_arrives_intact_although_the_sender_never_learns_the_mtu(Direction direction) throws Exception {
+        Host client = client(direction);
+        long fragmented = office.weir.verdict("fragmented");
+        try (Visit visit = client.withoutDontFragment(() -> Visit.open(client, Site.VIP_V4, direction.bulkPort()))) {
+            visit.greet(new byte[0]);
+            visit.exchange(1);
+        }
+        assertThat(office.weir.verdict("fragmented")).isGreaterThan(fragmented);
+        assertThat(office.client.pathMtu(Site.VIP_V4)).isEqualTo(1500);
+        assertThat(office.far.pathMtu(Office.BALANCER.v4())).isEqualTo(1500);
+    }
+
+    @Test
+    void a_sender_that_sets_df_still_learns_the_mtu() throws Exception {
+        try (Visit visit = Visit.open(office.client, Site.VIP_V4, Direction.TO_THE_TARGET.bulkPort())) {
+            visit.greet(new byte[10_000]);
+        }
+        assertThat(office.client.pathMtu(Site.VIP_V4)).isEqualTo(1400);
+    }
+}

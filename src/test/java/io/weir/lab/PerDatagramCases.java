@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.weir.lab.Office.At;
+import io.weir.model.Endpoint;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.PortUnreachableException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests {@code :per-datagram} with two more servers on the switch of the {@link Office} network. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class PerDatagramCases {
+
+    private static final At ONE = new At("192.0.2.31", "2001:db8::31");
+    private static final At TWO = new At("192.0.2.32", "2001:db8::32");
+    private static final int SERVED = 8053;
+    private static final int CLOSED = 8054;
+    private static final int RANDOM = 5310;
+    private static final int TO_CLOSED = 5311;
+    private static final int BY_FLOW = 5312;
+
+    /** How datagrams reach the servers. */
+    enum Way {
+        NAT(":mode :nat"),
+        FULL_NAT(":mode :full-nat"),
+        CROSS_FAMILY(":mode :full-nat"),
+        DIRECT_RETURN(":mode :dsr");
+
+        private final String keys;
+
+        Way(String keys) {
+            this.keys = keys;
+        }
+
+        int port() {
+            return 5300 + ordinal();
+        }
+
+        /** The servers own the VIP of direct return, so it cannot be the source address of full NAT too. */
+        At vip() {
+            return this == DIRECT_RETURN ? Office.SPARE : Office.VIP;
+        }
+
+        String proxies(int port, int targetPort, String more) {
+            return Office.proxies(
+                    vip(),
+                    port,
+                    vip -> Stream.of(ONE, TWO)
+                            .map(at -> Endpoint.of((this == CROSS_FAMILY ? at.swapped() : at).like(vip), targetPort))
+                            .toList(),
+                    keys + " " + more);
+        }
+    }
+
+    private final Office office;
+
+    PerDatagramCases(Office office) {
+        this.office = office;
+    }
+
+    @BeforeAll
+    void build() {
+        office.balancer.forward();
+        server("one", ONE);
+        server("two", TWO);
+        StringBuilder proxies = new StringBuilder()
+                .append(Way.FULL_NAT.proxies(RANDOM, SERVED, ":per-datagram true"))
+                .append(Way.FULL_NAT.proxies(TO_CLOSED, CLOSED, ":per-datagram true"))
+                .append(Way.FULL_NAT.proxies(BY_FLOW, SERVED, ":algorithm :round-robin"));
+        for (Way way : Way.values()) {
+            int targetPort = way == Way.DIRECT_RETURN ? way.port() : SERVED;
+            proxies.append(way.proxies(way.port(), targetPort, ":per-datagram true :algorithm :round-robin"));
+        }
+        office.weir.runOrReconfigure(office.configuration(proxies.toString(), FullNatCases.API_AND_METRICS));
+    }
+
+    private void server(String name, At at) {
+        Host host = office.lab.host(name);
+        office.plug(host, at);
+        host.defaultRoute(Office.BALANCER.v4(), Office.BALANCER.v6());
+        host.run("sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2");
+        host.address("lo", Office.SPARE.v4() + "/32", Office.SPARE.v6() + "/128");
+        Backend.start(host, name, SERVED);
+        for (String vip : Office.SPARE.both()) {
+            Backend.start(host, name, new InetSocketAddress(vip, Way.DIRECT_RETURN.port()));
+        }
+    }
+
+    /** Sends datagrams from one socket, and returns the names of the servers that answered them. */
+    private List<String> servers(Host client, String vip, int port, int datagrams, int bytes) throws IOException {
+        List<String> servers = new ArrayList<>();
+        try (Datagrams udp = Datagrams.open(client, vip, port)) {
+            while (servers.size() < datagrams) {
+                servers.add(udp.exchange(bytes));
+            }
+        }
+        return servers;
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void round_robin_divides_the_datagrams_of_one_socket_and_every_answer_returns(Way way) throws IOException {
+        // The servers' gateway is the load balancer, so they can answer only a client on the switch directly.
+        Host client = way == Way.DIRECT_RETURN ? office.neighbour : office.client;
+        for (String vip : way.vip().both()) {
+            assertThat(servers(client, vip, way.port(), 40, 20))
+                    .filteredOn("one"::equals)
+                    .hasSize(20);
+            // All fragments of a datagram must reach one server, so a hash of its identification replaces the rotation.
+            assertThat(servers(client, vip, way.port(), 40, 4000)).containsOnly("one", "two");
+        }
+    }
+
+    @Test
+    void the_default_algorithm_divides_the_datagrams_of_one_socket_too() throws IOException {
+        for (String vip : Office.VIP.both()) {
+            assertThat(servers(office.client, vip, RANDOM, 60, 20)).containsOnly("one", "two");
+        }
+    }
+
+    @Test
+    void without_the_key_one_server_gets_all_datagrams_of_a_socket() throws IOException {
+        List<String> servers = servers(office.client, Site.VIP_V4, BY_FLOW, 20, 20);
+        assertThat(servers).containsOnly(servers.getFirst());
+    }
+
+    @Test
+    void a_tcp_connection_to_the_same_listener_keeps_its_target() throws IOException {
+        try (Conversation tcp = Conversation.tcp(office.client, Site.VIP_V4, Way.NAT.port())) {
+            String server = tcp.ask();
+            assertThat(List.of(tcp.ask(), tcp.ask(), tcp.ask())).containsOnly(server);
+        }
+    }
+
+    @Test
+    void port_unreachable_reaches_the_client() {
+        for (String vip : Office.VIP.both()) {
+            try (Datagrams udp = Datagrams.open(office.client, vip, TO_CLOSED)) {
+                assertThatThrownBy(() -> udp.exchange(20)).isInstanceOf(PortUnreachableException.class);
+            }
+        }
+    }
+}
