@@ -174,8 +174,10 @@ public final class PinnedStatus {
         Map<Integer, Integer> counts = new HashMap<>();
         slots.targets().forEach(index -> counts.merge(index, 1, Integer::sum));
         double part = 100.0 / slots.targets().size();
+        Map<String, Double> ofFamily = new HashMap<>();
         counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
-                .ifPresent(target -> shares.merge(target.toString(), count * part, Double::sum)));
+                .ifPresent(target -> ofFamily.merge(target.toString(), count * part, Double::sum)));
+        shares.putAll(ofFamily); // a target that serves clients of both families has the same share of each
     }
 
     private static List<TargetView> targets(Image image, Counters counters) {
