@@ -1,12 +1,13 @@
 """Echoes what each connection sends: echo.py ADDRESS PORT. Answers datagrams on PORT and the next port with the port's number."""
 
+import contextlib
 import socket
 import sys
 import threading
 
 
 def echo(connection):
-    with connection:
+    with connection, contextlib.suppress(ConnectionResetError):
         while data := connection.recv(4096):
             connection.sendall(data)
 

@@ -111,7 +111,7 @@ await "ready:" "$work/new.log"
 grep -o "adopted .*" "$work/new.log"
 await_open 21 # the 20 connections that talk.py keeps open, and the idle one
 
-# The new keys must work on the adopted maps. :on-idle applies to the adopted connections too, and must end only the idle one.
+# The new keys must work after the upgrade. :on-idle applies to the adopted connections too, and must end only the idle one.
 cat >"$work/web.edn" <<EDN
 {:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}
             :default-target {:ip "10.77.2.2" :port 8080} :connection-timeout-sec 5 :on-idle :reset}
