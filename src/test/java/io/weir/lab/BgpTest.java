@@ -199,8 +199,14 @@ class BgpTest {
     @Test
     @Tag("slow")
     void no_full_NAT_connection_out_of_10000_is_lost_when_one_of_four_nodes_dies_and_returns() throws Exception {
-        try (RoutedCluster cluster = started(ROUTED_SOURCES, 4, ONE, TWO, THREE, FOUR);
-                CheckingClient client = holding(cluster, 10_000, ONE, TWO, THREE, FOUR)) {
+        try (RoutedCluster cluster = started(ROUTED_SOURCES, 4, ONE);
+                CheckingClient client = CheckingClient.start(cluster.rack())) {
+            // One at a time, because four nodes that load their programs at once can exceed the start timeout.
+            Stream.of(TWO, THREE, FOUR).forEach(cluster::start);
+            cluster.awaitRoutes(ONE, TWO, THREE, FOUR);
+            client.hold(10_000);
+            cluster.awaitSync(ONE, TWO, THREE, FOUR);
+            client.mark();
             long ofTwo = serverSockets(cluster)
                     .lines()
                     .filter(line -> line.matches(".*(10.9.0.2|2001:db8:9::2)]?:\\d+ *"))
