@@ -82,6 +82,11 @@ public final class Hooks {
         if (desired.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
+        // No peer has a flow to a loopback address, so only the other family matters for such a target.
+        if (names.remove(ReplyPaths.LOOPBACK_ADDRESS)
+                && desired.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
+            names.add(LOOPBACK);
+        }
         return names;
     }
 

@@ -92,6 +92,25 @@ class CrossFamilyGroupsTest {
         assertThat(hosts(Family.V6)).containsOnly(V6);
     }
 
+    @Test
+    void lo_is_attached_for_the_replies_of_a_loopback_target_only_with_translation() {
+        rig.links("lo=1 eth0=2");
+        rig.tell(new Event.PathsChanged(Map.of()));
+        String web = "web: eth0 80 tcp -> 127.0.0.1:8080";
+
+        apply(web, Optional.empty());
+        assertThat(attached()).containsExactly("eth0");
+
+        apply(web, Optional.of(true));
+        assertThat(attached()).containsExactlyInAnyOrder("eth0", "lo");
+    }
+
+    private Stream<String> attached() {
+        return rig.engine.snapshot().hooks().stream()
+                .filter(hook -> hook.attached().isPresent())
+                .map(hook -> hook.interfaceName());
+    }
+
     private void resolve(String... addresses) {
         rig.tell(new Event.NamesResolved(
                 Map.of("app.example", Stream.of(addresses).map(IpAddress::parse).toList()), Map.of()));
