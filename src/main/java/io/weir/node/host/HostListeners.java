@@ -4,8 +4,10 @@ package io.weir.node.host;
 import io.weir.config.setup.Network.Held;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
+import io.weir.model.IpAddress;
 import io.weir.model.Listen;
 import io.weir.model.Proxy;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -46,6 +48,28 @@ public final class HostListeners {
             return listen.addresses().stream().flatMap(vip -> resolved(listen.withAddresses(List.of(vip)), networks));
         }
         return Stream.of(listen.withInterfaces(listen.interfacesAmong(networks)));
+    }
+
+    /**
+     * Joins the parts of each resolved proxy that translates between IPv4 and IPv6. One of its VIPs can be the source
+     * address for the clients of another, so the parts cannot be checked separately.
+     */
+    static Stream<Proxy> rejoined(Stream<Proxy> resolved) {
+        return resolved
+                .collect(Collectors.groupingBy(Proxy::name, LinkedHashMap::new, Collectors.toList()))
+                .values()
+                .stream()
+                .flatMap(parts -> {
+                    if (parts.stream().noneMatch(Proxy::crossesFamilies)) {
+                        return parts.stream();
+                    }
+                    List<IpAddress> vips = parts.stream()
+                            .flatMap(part -> part.listen().addresses().stream())
+                            .toList();
+                    return parts.stream()
+                            .map(part -> part.withListen(part.listen().withAddresses(vips)))
+                            .limit(1);
+                });
     }
 
     public static Set<String> interfaces(Desired desired) {

@@ -62,8 +62,12 @@ public final class HostObstacles {
     private List<Finding> checkSources(BiFunction<SourceObstacles, Served, Stream<Finding>> check) {
         try (RoutesToTargets routes = new RoutesToTargets()) {
             SourceObstacles sources = new SourceObstacles(settings, HostAddresses.read(), paths, routes::to);
-            return proxies.stream()
-                    .flatMap(served -> check.apply(sources, served))
+            Map<String, Set<Endpoint>> targets = proxies.stream()
+                    .collect(Collectors.toMap(served -> served.proxy().name(), Served::targets, (first, _) -> first));
+            return HostListeners.rejoined(proxies.stream().map(Served::proxy))
+                    .flatMap(proxy ->
+                            check.apply(sources, new Served(proxy, targets.getOrDefault(proxy.name(), Set.of()))))
+                    .distinct()
                     .limit(Obstacles.MAX_FINDINGS)
                     .toList();
         }

@@ -11,7 +11,6 @@ import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
 import io.weir.model.SourceUse;
 import io.weir.model.SourceUse.Origin;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -159,7 +158,7 @@ record SourceObstacles(
         Stream<String> fixed = uses(proxy, targets)
                 .filter(use -> hasPeer
                         && !isRouted
-                        && !proxy.listen().address().equals(use.address())
+                        && !proxy.listen().addresses().contains(use.address().orElseThrow())
                         && isLeftBehindInFailover(use, targets, moving.get()))
                 .map(
                         use -> "the source address " + use.address().orElseThrow() + " of " + proxy.name()
@@ -205,12 +204,12 @@ record SourceObstacles(
      * router, and the data path trusts a local target's packets only on the loopback interface.
      */
     private Stream<String> repliesLeaveHost(Proxy proxy, Set<Endpoint> targets) {
-        List<Endpoint> local = targets.stream()
-                .filter(target -> host.has(target.address()))
-                .sorted()
-                .toList();
-        return SourceUses.of(proxy, settings, local, host, routes).stream()
-                .flatMap(use -> use.address().stream())
+        Set<IpAddress.Family> crossed = SourceUses.crossedFamilies(proxy, targets);
+        return proxy.sourceAddresses(settings).stream()
+                .filter(address -> crossed.contains(address.family())
+                        && targets.stream()
+                                .map(Endpoint::address)
+                                .anyMatch(target -> target.family() == address.family() && host.has(target)))
                 .filter(address -> settings.isInSourceNetwork(address) && !host.has(address))
                 .map(address -> "a target of " + proxy.name() + " is on this host, and its replies to " + address
                         + " would leave the host: ip address add " + Cidr.of(address) + " dev lo");

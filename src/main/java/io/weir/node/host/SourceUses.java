@@ -79,7 +79,7 @@ public final class SourceUses {
     }
 
     /** Returns the address families whose targets also get the clients of the other family. */
-    private static Set<Family> crossedFamilies(Proxy proxy, Collection<Endpoint> targets) {
+    static Set<Family> crossedFamilies(Proxy proxy, Collection<Endpoint> targets) {
         List<IpAddress> vips = proxy.listen().addresses();
         return Stream.of(Family.values())
                 .filter(_ -> proxy.crossesFamilies())

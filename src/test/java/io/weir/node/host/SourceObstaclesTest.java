@@ -68,7 +68,12 @@ class SourceObstaclesTest {
         }
 
         SourceObstacles check() {
-            return new SourceObstacles(desired.settings(), host, Map.of(target, "eth0"), Node::route);
+            // The routing table has no route to a target on this host.
+            return new SourceObstacles(
+                    desired.settings(),
+                    host,
+                    Map.of(target, "eth0"),
+                    to -> route(to).filter(_ -> !host.has(to.address())));
         }
 
         List<SourceUse> uses() {
@@ -80,7 +85,8 @@ class SourceObstaclesTest {
         }
 
         Stream<String> risks(IpAddress... moving) {
-            return check().risks(proxy(), Set.of(target), () -> Optional.of(Set.of(moving)))
+            return HostListeners.rejoined(HostListeners.resolved(Stream.of(proxy())))
+                    .flatMap(part -> check().risks(part, Set.of(target), () -> Optional.of(Set.of(moving))))
                     .map(Finding::text);
         }
     }
