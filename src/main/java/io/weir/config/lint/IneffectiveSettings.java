@@ -213,6 +213,14 @@ public final class IneffectiveSettings {
                 && proxy.option(ProxyOption.SOURCE_ADDRESSES).isPresent()) {
             warn(Paths.key(path, "source-addresses"), NO_SOURCE);
         }
+        List<IpAddress> sources = proxy.option(ProxyOption.SOURCE_ADDRESSES).orElse(List.of());
+        if (proxy.crossesFamilies()
+                && !sources.isEmpty()
+                && sources.stream()
+                        .noneMatch(
+                                source -> proxy.groups().anyMatch(group -> Rules.mayServe(group, source.family())))) {
+            warn(Paths.key(path, "source-addresses"), "does nothing without an address of the targets' family");
+        }
         if (proxy.directReturn().isEmpty() && proxy.option(ProxyOption.ENCAPSULATION) != Encapsulation.NONE) {
             warn(Paths.key(path, "encapsulation"), "does nothing without :mode :dsr");
         }

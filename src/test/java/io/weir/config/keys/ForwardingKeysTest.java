@@ -129,6 +129,20 @@ class ForwardingKeysTest {
     }
 
     @Test
+    void source_addresses_cause_a_warning_if_no_target_has_their_family() {
+        String listen = ":address '2001:db8::80'";
+
+        assertThat(file(listen, "V4", FULL_NAT + ":source-addresses ['192.0.2.81']")
+                        .warnings())
+                .isEmpty();
+        assertThat(file(listen, "V4", FULL_NAT + ":source-addresses ['2001:db8::81']")
+                        .warnings())
+                .singleElement()
+                .asString()
+                .contains("proxies[0].source-addresses: does nothing");
+    }
+
+    @Test
     void on_idle_causes_a_warning_only_in_a_proxy_without_tcp() {
         assertThat(file("", "V4", ":on-idle :reset").warnings()).isEmpty();
         assertThat(file(":protocols [:udp]", "V4", ":on-idle :reset").warnings())
