@@ -43,6 +43,10 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
+        // Weir itself asks for TC on lo, for local clients, so :xdp-mode need not be the reason.
+        if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
+            return new Attachment(wanted, "loopback has no native XDP");
+        }
         if (wanted != XdpMode.AUTO) {
             return new Attachment(wanted, "set by :xdp-mode");
         }
