@@ -292,7 +292,7 @@ abstract class CrossFamilyCases {
         }
         assertThat(explain.finish())
                 .anyMatch(line -> hasInOrder(line, "target", ipv6.target()))
-                .anyMatch(line -> hasInOrder(line, "the target sees", ipv6.source()));
+                .anyMatch(line -> hasInOrder(line, "the target sees", ipv6.source(), "translated"));
         trace.stop();
     }
 

@@ -81,6 +81,12 @@ class ResetBothEndsTest {
             throws IOException {
         configure(RESETTING_IDLE, xdpMode);
         assertThat(weir.attachedAs("eth0")).isEqualTo(xdpMode);
+        Console console = new Console(balancer);
+        String explain = "explain?client=192.0.2.254&vip=192.0.2.80:";
+        assertThat(console.get(explain + 8001).toString()).contains("both ends are reset after 2 s");
+        assertThat(console.get(explain + 8006).toString())
+                .contains("the target sees")
+                .doesNotContain("reset");
         // These two are the oldest connections, so they would be the first to be reset by mistake.
         try (Conversation kept = Conversation.tcp(client, "192.0.2.80", 8006);
                 Conversation active = Conversation.tcp(client, "192.0.2.80", 8001)) {

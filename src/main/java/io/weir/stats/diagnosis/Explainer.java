@@ -9,8 +9,11 @@ import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
+import io.weir.model.IpAddress.Family;
 import io.weir.model.NodeId;
+import io.weir.model.OnIdle;
 import io.weir.model.Prefixes;
+import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.stats.Failure;
@@ -96,6 +99,7 @@ final class Explainer {
             step("refused", reason + ": " + REFUSALS.getOrDefault(reason, "see /usr/share/doc/weir/docs/reasons.md"));
         } else {
             addPath(shares, proxy);
+            proxy.map(ProxyStatus::proxy).ifPresent(this::idleReset);
         }
         failures.forEach(text -> step("lately", text));
         return new Explanation(
@@ -248,12 +252,12 @@ final class Explainer {
                                         .filter(record -> !record.isClosed())
                                         .isPresent()
                                 ? ""
-                                : ", " + why(prediction.choice())));
+                                : ", " + why(prediction.choice()) + nextDatagram(proxy)));
         step(
                 "source",
                 prediction
                         .source()
-                        .map(source -> "the target sees " + text(source))
+                        .map(source -> "the target sees " + text(source) + translation(source))
                         .orElse("the target sees the client, and "
                                 + (proxy.flatMap(status -> status.proxy().directReturn())
                                                 .isPresent()
@@ -276,6 +280,33 @@ final class Explainer {
                 .reason()
                 .filter(REFUSALS::containsKey)
                 .ifPresent(reason -> step("refused", "at " + target + " by " + reason + ": " + REFUSALS.get(reason)));
+    }
+
+    private String nextDatagram(Optional<ProxyStatus> proxy) {
+        boolean isPerDatagram = question.protocol() == Protocol.UDP
+                && proxy.filter(status -> status.proxy().option(ProxyOption.PER_DATAGRAM))
+                        .isPresent();
+        return isPerDatagram && prediction.choice() == Prediction.Choice.TURN ? "; each datagram takes a turn" : "";
+    }
+
+    private String translation(Flow.Peer source) {
+        if (source.address().family() == question.client().family()) {
+            return "";
+        }
+        return source.address().family() == Family.V4
+                ? "; packets are translated from IPv6 to IPv4"
+                : "; packets are translated from IPv4 to IPv6";
+    }
+
+    /** Adds the time after which {@code :on-idle :reset} ends the connection. */
+    private void idleReset(Proxy proxy) {
+        if (question.protocol() == Protocol.TCP && proxy.option(ProxyOption.ON_IDLE) == OnIdle.RESET) {
+            proxy.option(ProxyOption.CONNECTION_TIMEOUT)
+                    .or(() -> snapshot.settings()
+                            .map(settings -> settings.timeouts().established()))
+                    .ifPresent(timeout ->
+                            step("idle", "both ends are reset after " + timeout.toSeconds() + " s without a packet"));
+        }
     }
 
     private static String why(Prediction.Choice choice) {
