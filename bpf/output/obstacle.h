@@ -54,7 +54,7 @@ static __always_inline enum reason hop_obstacle(const struct packet *packet, con
  */
 static __always_inline bool may_fragment(const struct packet *packet)
 {
-	return !(packet->flags & PACKET_DONT_FRAGMENT) &&
+	return allows_fragmentation(packet) &&
 	       (packet->key.protocol == IPPROTO_TCP || (is_udp(packet) && !(packet->flags & PACKET_GSO)));
 }
 

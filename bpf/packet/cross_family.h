@@ -22,7 +22,7 @@ static __always_inline __u16 mtu_before_translation(const struct packet *packet,
 {
 	if (packet->family == FAMILY_V6)
 		return min_u32(mtu + IP_HEADER_DIFFERENCE, 0xffff);
-	if (!(packet->flags & PACKET_DONT_FRAGMENT))
+	if (allows_fragmentation(packet))
 		mtu = min_u32(mtu, IPV6_MINIMUM_MTU);
 	return mtu - IP_HEADER_DIFFERENCE - (is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0);
 }

@@ -119,6 +119,16 @@ static __always_inline bool is_fragment(const struct packet *packet)
 	return packet->flags & (PACKET_FIRST_FRAGMENT | PACKET_LATER_FRAGMENT);
 }
 
+/*
+ * Whether this host may fragment the packet. That includes its own IPv4 datagrams with DF. Linux learns no path MTU for
+ * the loopback interface, so an ICMP error would not make their sender fragment them.
+ */
+static __always_inline bool allows_fragmentation(const struct packet *packet)
+{
+	return !(packet->flags & PACKET_DONT_FRAGMENT) ||
+	       (packet->interface == LOOPBACK_INTERFACE && packet->family == FAMILY_V4 && is_udp(packet));
+}
+
 /* Whether the packet is larger than an MTU. For a GSO packet, the size of its segments counts. */
 static __always_inline bool exceeds_mtu(const struct packet *packet, __u32 mtu)
 {

@@ -77,18 +77,12 @@ final class DatagramClient implements Runnable {
         return new DatagramPacket(new byte[LARGEST], LARGEST);
     }
 
-    /**
-     * IPv6 fragments cannot be split again, so an IPv6 client sends no large datagrams through a tunnel. Nor are they
-     * sent across families to a server on a node. That server answers over the loopback interface, for which Linux
-     * learns no path MTU, so its large answers are lost.
-     */
+    /** IPv6 fragments cannot be split again, so an IPv6 client sends no large datagrams through a tunnel. */
     private boolean sendsLargeDatagrams() {
         Service service = flow.plan.service();
         boolean hasTunnel = service.has(Feature.IPIP) || service.has(Feature.GUE);
-        boolean crosses = flow.plan.targetFamily() != flow.plan.family();
         return service.has(Feature.LARGE_DATAGRAMS)
-                && (flow.plan.family() == Address.Family.V4 || !hasTunnel)
-                && !(crosses && service.has(Feature.SERVERS_ON_NODES));
+                && (flow.plan.family() == Address.Family.V4 || !hasTunnel);
     }
 
     /** Returns the number of the server that answers. */
