@@ -42,6 +42,10 @@ static __always_inline void wake_if_silent(const struct scratch *scratch, const 
 static __always_inline void track_data(const struct scratch *scratch, struct flow *flow,
 				       const struct settings *settings)
 {
+	if (flow->flags & FLOW_PROMOTED) {
+		flow->seen = jiffies(); /* first, or the expiry timer could reset the connection as idle */
+		confirmed_change(scratch, ON_FIRST_PACKET, 0);
+	}
 	if (elapsed(flow->seen, jiffies()) < settings->hz)
 		return;
 	if (flow->flags & FLOW_RESET)
@@ -347,7 +351,7 @@ __noinline enum step track_confirmed_reply(hook_context *context, struct scratch
 		    mode_acknowledges_fin(context, packet, flow) && is_from_target(context, packet, flow->target))
 			confirmed_change(scratch, ON_FLAGS, FLOW_CLOSED_BY_TARGET);
 		/* This packet may be the answer to a keepalive probe. */
-		if (!flow->flags && elapsed(flow->seen, jiffies()) >= settings->hz)
+		if (!(flow->flags & ~FLOW_PROMOTED) && elapsed(flow->seen, jiffies()) >= settings->hz)
 			probe_cancel(flow);
 		track_data(scratch, flow, settings);
 	} else if (!(packet->tcp_flags & (TCP_FIN | TCP_RST))) {

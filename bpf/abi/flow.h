@@ -47,7 +47,11 @@ enum flow_flag {
 	FLOW_RESET = 4,		    /* either end has sent an RST */
 	FLOW_DELETED = 8,	    /* Weir has ended the flow, for example at an operator's request */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has sent an RST, or has both sent its FIN and acknowledged the client's FIN */
-	FLOW_PROMOTED = 32,	    /* set only in an EVENT_OPENED event: this node has taken the flow over from a peer */
+	/*
+	 * This node has taken the flow over from a peer. It is set in the flow's EVENT_OPENED. A record has it only with
+	 * :on-idle :reset, until the connection's first packet on this node; see resets_when_idle() in flow/state.h.
+	 */
+	FLOW_PROMOTED = 32,
 	/*
 	 * The client is opening a new connection from the same port. The new connection has a separate, half-open
 	 * record.

@@ -28,7 +28,7 @@
  *   ESTABLISHED, SILENT      ON_MOVED_TO_PEER   a peer has seen it more recently           REPLACED, not reported
  *   REPLACED                 ON_FORGET          a new flow has the same key                REPLACED, with its client erased
  *
- * ON_FLAGS and ON_REOPENING_ENDED change only flags. Half-open flows also end by timeout or eviction. A flow in
+ * ON_FLAGS, ON_REOPENING_ENDED and ON_FIRST_PACKET change only flags. Half-open flows also end by timeout or eviction. A flow in
  * PER_DATAGRAM is never validated.
  *
  * Sequence numbers are not tracked, because that would cost a write for each packet. So a client's FIN or RST may be
@@ -47,6 +47,7 @@
 enum flow_event {
 	ON_FLAGS, /* only adds flags */
 	ON_REOPENING_ENDED, /* only clears FLOW_REOPENING */
+	ON_FIRST_PACKET, /* only clears FLOW_PROMOTED */
 	ON_SYN_ACK,
 	ON_UDP_REPLY,
 	ON_EARLY_FIN,
@@ -95,6 +96,8 @@ static __always_inline __u64 flow_next(__u64 word, enum flow_event event, __u8 a
 		return transition(word, CONFIRMED | GUESTS | SHADOWED, state, flags);
 	case ON_REOPENING_ENDED:
 		return transition(word, CONFIRMED, state, flags & ~FLOW_REOPENING);
+	case ON_FIRST_PACKET:
+		return transition(word, CONFIRMED, state, flags & ~FLOW_PROMOTED);
 	case ON_SYN_ACK:
 		return transition(word, HALF_OPEN & ~STATE(FLOW_GUEST), FLOW_SYN_RECEIVED, flags);
 	case ON_UDP_REPLY:
@@ -309,12 +312,16 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 	return protocol == IPPROTO_UDP ? settings->udp_timeout : settings->established_timeout;
 }
 
-/* Whether the flow is a TCP connection of a proxy with :on-idle :reset. */
+/*
+ * Whether the flow is a TCP connection of a proxy with :on-idle :reset. A flow that was taken over from a dead peer is
+ * exempt until a packet passes here. Only the peer's process may have died, and its data path may still be busy with
+ * the connection. If the host has died, the answer to an endpoint probe (flow/probe.h) is such a packet.
+ */
 static __always_inline bool resets_when_idle(const struct flow *flow, const struct settings *settings)
 {
 	const struct proxy_options *options = options_of(flow_proxy(flow), settings);
 
-	return options && options->resets_idle && flow->protocol == IPPROTO_TCP;
+	return options && options->resets_idle && flow->protocol == IPPROTO_TCP && !(flow->flags & FLOW_PROMOTED);
 }
 
 /*

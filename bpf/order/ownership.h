@@ -180,14 +180,16 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 	const struct settings *settings = settings_find();
 	enum confirm_result result;
 	struct flow_entry *shadow;
+	__u64 word;
 
 	if (!order || !scratch || !settings || !read_owned_shadow(order, scratch))
 		return ORDER_ABSENT;
 	shadow = &scratch->shadow;
 	if (!shadow_resolve_target(shadow))
 		return ORDER_UNKNOWN;
-	result = flow_confirm(
-		shadow, flow_next(flow_next(flow_word(&shadow->flow), ON_CONFIRM, 0), ON_REOPENING_ENDED, 0), settings);
+	word = flow_next(flow_word(&shadow->flow), ON_CONFIRM,
+			 resets_when_idle(&shadow->flow, settings) ? FLOW_PROMOTED : 0);
+	result = flow_confirm(shadow, flow_next(word, ON_REOPENING_ENDED, 0), settings);
 	if (result == CONFIRM_DONE)
 		return ORDER_DONE;
 	if (result == CONFIRM_TABLE_FULL)

@@ -169,12 +169,16 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void a_replica_is_never_reset_and_a_takeover_restarts_the_idle_time() {
+    void a_dead_peers_connection_is_idle_only_from_its_first_packet_on_this_node() {
         run(Family.V4, story -> {
             story.pool(resetting(TIMEOUT));
             story.carriedByPeer(TCP);
             expireAfter(story, 2 * TIMEOUT);
             assertThat(story.path().shadows().claim(PeerFlows.PEER, _ -> true)).isOne();
+            expireAfter(story, 2 * TIMEOUT); // the peer's data path may still be forwarding the connection
+            assertThat(isReset(story, CLIENT, VIP)).isFalse();
+            story.path()
+                    .pass(Hook.XDP, Side.CLIENTS, story.tcp(CLIENT, VIP, ACK).frame(), 0);
             expireAfter(story, TIMEOUT - 1);
             assertThat(isReset(story, CLIENT, VIP)).isFalse();
             expireAfter(story, 2.1);
