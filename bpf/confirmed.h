@@ -43,7 +43,7 @@ static __always_inline void track_data(const struct scratch *scratch, struct flo
 				       const struct settings *settings)
 {
 	if (flow->flags & FLOW_PROMOTED) {
-		flow->seen = jiffies(); /* first, or the expiry timer could reset the connection as idle */
+		flow->seen = jiffies(); /* before the flag is cleared, or the expiry timer could reset the flow */
 		confirmed_change(scratch, ON_FIRST_PACKET, 0);
 	}
 	if (elapsed(flow->seen, jiffies()) < settings->hz)

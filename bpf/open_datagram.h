@@ -12,7 +12,10 @@
 #include "open_flow.h"
 #include "output/obstacle.h"
 
-/* Whether a stored record translates as a new one would. A reload or a change of the host's address can outdate it. */
+/*
+ * Whether a stored record translates as a new record would. It may not after a reload, or after a change of the host's
+ * address.
+ */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
 	return stored->target == fresh->target && stored->mode == fresh->mode &&
@@ -21,8 +24,8 @@ static __always_inline bool is_up_to_date(const struct flow *stored, const struc
 }
 
 /*
- * Looks for a record that leads from the client's socket to the target in scratch->entry. If there is one, copies it to
- * scratch->entry and returns true.
+ * Looks up the record for the client socket and the target in scratch->entry. If it is up to date, copies it to
+ * scratch->entry and returns true. An outdated record is removed.
  */
 __noinline bool find_datagram_record(struct scratch *scratch)
 {
@@ -74,7 +77,7 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 		return STEP_DEFER;
 	pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
 
-	/* The fragments come through this step again, and must be the only ones to count and to need a record. */
+	/* Each fragment passes through this step again, so leave the rate limits and the record to the fragments. */
 	if (entry->flow.mode & (MODE_FULL_NAT | MODE_DSR) &&
 	    obstacle_without_stack(&scratch->packet, &scratch->rewrite) == REASON_FRAGMENTED)
 		return STEP_TRANSLATE;

@@ -36,7 +36,7 @@ enum flow_state {
 	 */
 	FLOW_GUEST = 12,
 	FLOW_GUEST_CLOSING = 13, /* the flow was in FLOW_GUEST, and its target has sent a FIN */
-	/* Half open, and never confirmed: leads a target's answers back to a client of a :per-datagram listener. */
+	/* Half open, and never confirmed. Translates a target's answers to a client of a :per-datagram listener. */
 	FLOW_PER_DATAGRAM = 14,
 };
 
@@ -48,8 +48,9 @@ enum flow_flag {
 	FLOW_DELETED = 8,	    /* Weir has ended the flow, for example at an operator's request */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has sent an RST, or has both sent its FIN and acknowledged the client's FIN */
 	/*
-	 * This node has taken the flow over from a peer. It is set in the flow's EVENT_OPENED. A record has it only with
-	 * :on-idle :reset, until the connection's first packet on this node; see resets_when_idle() in flow/state.h.
+	 * This node has taken the flow over from a peer. The flag is set in the flow's EVENT_OPENED. A flow record has
+	 * it only with :on-idle :reset, until the connection's first packet on this node; see resets_when_idle() in
+	 * flow/state.h.
 	 */
 	FLOW_PROMOTED = 32,
 	/*

@@ -72,8 +72,8 @@ struct service {
 	__u32 gue_port;		/* with SERVICE_TUNNEL: the UDP port for GUE; 0: use IP in IP */
 	__u8 sources[2 * FAMILY_SOURCES]; /* the :source-addresses, as indices in the map "sources"; the first half is for IPv4, the second for IPv6 */
 	/*
-	 * With SERVICE_CROSS_FAMILY: the listener's first IPv4 and first IPv6 VIP, as indices in the map "sources". They
-	 * can be the source address for clients of the other family. 0: the listener has no VIP of that family.
+	 * With SERVICE_CROSS_FAMILY: the listener's first IPv4 and first IPv6 VIP, as indices in the map "sources".
+	 * They can be the source address for clients of the other family. 0: the listener has no VIP of that family.
 	 */
 	__u8 vips[2];
 	__u8 pad[2];

@@ -28,8 +28,8 @@
  *   ESTABLISHED, SILENT      ON_MOVED_TO_PEER   a peer has seen it more recently           REPLACED, not reported
  *   REPLACED                 ON_FORGET          a new flow has the same key                REPLACED, with its client erased
  *
- * ON_FLAGS, ON_REOPENING_ENDED and ON_FIRST_PACKET change only flags. Half-open flows also end by timeout or eviction. A flow in
- * PER_DATAGRAM is never validated.
+ * ON_FLAGS, ON_REOPENING_ENDED and ON_FIRST_PACKET change only flags. Half-open flows also end by timeout or eviction.
+ * A flow in PER_DATAGRAM is never validated.
  *
  * Sequence numbers are not tracked, because that would cost a write for each packet. So a client's FIN or RST may be
  * forged, and must not move a connection to another target. For that reason, a client's RST alone only sets a flag, and
@@ -278,8 +278,8 @@ static __always_inline bool was_deleted(const struct flow *flow, __u64 word)
 }
 
 /*
- * Ends a confirmed flow, and has both endpoints reset if the flow is a TCP connection (see deleted.h). Returns false if
- * the flow has ended already. "added" holds further flags to set.
+ * Ends a confirmed flow. For a TCP connection, also starts the reset of both endpoints (see deleted.h). "added" holds
+ * additional flags to set. Returns false if the flow has already ended.
  */
 static __always_inline bool flow_delete(__u32 id, struct flow *flow, __u64 word, __u8 added)
 {
@@ -314,8 +314,9 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 
 /*
  * Whether the flow is a TCP connection of a proxy with :on-idle :reset. A flow that was taken over from a dead peer is
- * exempt until a packet passes here. Only the peer's process may have died, and its data path may still be busy with
- * the connection. If the host has died, the answer to an endpoint probe (flow/probe.h) is such a packet.
+ * exempt until its first packet on this node: if only the peer's process has died, the peer's data path may still be
+ * forwarding the connection. If the peer's host has died, the answer to an endpoint probe (flow/probe.h) ends the
+ * exemption.
  */
 static __always_inline bool resets_when_idle(const struct flow *flow, const struct settings *settings)
 {

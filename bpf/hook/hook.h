@@ -59,9 +59,9 @@ static __always_inline void hook_update_checksum(hook_context *context, __u32 de
 static __always_inline bool hook_make_room(hook_context *context, struct tunnel tunnel);
 
 /*
- * Replaces the IP header, with all its options or extension headers, by the space for a header of the other family and
- * extension_bytes more. The caller must then write those headers, and at XDP the Ethernet addresses too. Returns false
- * if the packet must be dropped.
+ * Removes the IP header, with all its options or extension headers, and makes room for a header of the other family
+ * plus extension_bytes. The caller must then write the new headers, and at XDP the Ethernet addresses too. Returns
+ * false if the packet must be dropped.
  */
 static __always_inline bool hook_replace_ip_header(hook_context *context, const struct packet *packet,
 						   __u32 extension_bytes);

@@ -110,7 +110,9 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 
 	if (options && bpf_skb_adjust_room(context, -options, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
 		return false;
-	/* Zeroing the IPv6 header removes it from skb->csum. An IPv4 header sums to zero anyway, unless it had options. */
+	/*
+	 * Zeroing the IPv6 header removes it from skb->csum. An IPv4 header sums to zero anyway, unless it had options.
+	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :
 		    options && bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct iphdr), BPF_F_RECOMPUTE_CSUM))
@@ -120,8 +122,8 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 }
 
 /*
- * Whether a packet can be translated to the other address family. IPv6 requires a UDP checksum, so this function adds a
- * missing one. That is impossible in a fragment (RFC 7915 section 4.5).
+ * Prepares a packet for translation to the other address family. Returns false if it cannot be translated. IPv6
+ * requires a UDP checksum, so a missing one is computed. That is impossible for a fragment (RFC 7915 section 4.5).
  */
 __noinline bool prepare_other_family(hook_context *context, struct packet *packet)
 {

@@ -3,7 +3,8 @@
  * Full NAT replaces both the destination and the source of a client's packets. The target replies to an address of this
  * host, so it needs no route to the client through this host. A flow is confirmed and closed as in nat.h.
  *
- * With MODE_CROSS_FAMILY, the target and the source address have the other address family than the client and the VIP.
+ * With MODE_CROSS_FAMILY, the client and the VIP have one address family, and the target and the source address have
+ * the other.
  */
 #ifndef WEIR_MODE_FULL_NAT_H
 #define WEIR_MODE_FULL_NAT_H
@@ -59,7 +60,10 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	return flags & SERVICE_FULL_NAT || !nat_can_answer(target, client) || is_in_network_of(target, client);
 }
 
-/* Returns the listener's VIP of the target's family if it lies in the target's subnet, or else SOURCE_NONE. */
+/*
+ * Returns the index of the listener's first VIP of the target's family, or SOURCE_NONE if the target's subnet does not
+ * contain that VIP.
+ */
 static __always_inline __u8 vip_for_other_family(const struct service *service, const struct target *target)
 {
 	__u32 index = target->family == FAMILY_V6 ? service->vips[1] : service->vips[0];

@@ -35,7 +35,7 @@ static __always_inline bool delete_shadow(struct flow_entry *shadow, const struc
 }
 
 /*
- * Whether a peer has reset a connection as idle although its packets pass through this node. That happens if the
+ * Whether a peer has reset a connection as idle although the connection is active on this node. That happens if the
  * connection has moved here, and the peer has not learned of the move, for example during a partition.
  */
 static __always_inline bool is_idle_only_on_peer(const struct flow_order *order, const struct flow *flow,

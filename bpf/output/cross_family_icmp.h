@@ -87,8 +87,8 @@ __noinline bool icmp_header_to_ipv6(struct icmp_header *icmp)
 }
 
 /*
- * Converts the header of an ICMPv6 error to ICMP. Returns false if ICMP has no such error. "overhead" is how much longer
- * the quoted packet's IP headers are than an IPv4 header.
+ * Converts the header of an ICMPv6 error to ICMP. Returns false if ICMP has no such error. "overhead" is how much
+ * longer the quoted packet's IP headers are than an IPv4 header.
  */
 __noinline bool icmp_header_to_ipv4(struct icmp_header *icmp, __u32 overhead)
 {

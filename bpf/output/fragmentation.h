@@ -4,8 +4,9 @@
  * needed in full NAT and direct server return, whose packets cannot be left to the kernel's stack.
  *
  * The packet is split before it is translated or encapsulated, and each fragment then passes through the pipeline like
- * a fragment from the network. A BPF program cannot allocate a packet. So the packet is injected at ingress again, with
- * a mark in skb->cb. There a clone is injected for the next fragment, and the packet itself becomes the current one.
+ * a fragment from the network. A BPF program cannot allocate a packet, so the packet is injected at ingress again, with
+ * a mark in skb->cb. The ingress program injects a clone for the remaining fragments, and trims the packet itself to
+ * the current fragment.
  */
 #ifndef WEIR_OUTPUT_FRAGMENTATION_H
 #define WEIR_OUTPUT_FRAGMENTATION_H
@@ -17,7 +18,7 @@
 #define ADJUST_ROOM_MAX 0xfff /* the most bytes that bpf_skb_adjust_room() adds in one call */
 #define SPLIT_MARK 0x66726167 /* replaces SENT_MARK_0 in a packet that is being split */
 
-/* Indices in skb->cb, behind the mark. */
+/* Indices in skb->cb. The first two words hold the mark. */
 enum splitting {
 	SPLIT_SIZE = 2, /* the payload bytes of each fragment but the last */
 	SPLIT_DONE = 3, /* the payload bytes in earlier fragments */
@@ -30,8 +31,9 @@ static __always_inline bool is_being_split(const hook_context *context)
 }
 
 /*
- * Makes the kernel cut a GSO packet of TCP into smaller segments, which then need no fragmentation. No helper sets the
- * segment size. But adding room lowers that size by the same amount, and removing the room again can leave it so.
+ * Lowers the segment size of a TCP GSO packet, so that its segments need no fragmentation. No BPF helper sets that size
+ * directly. But adding room lowers it by the same amount, and removing the room with BPF_F_ADJ_ROOM_FIXED_GSO does not
+ * raise it again.
  */
 static __always_inline bool shrink_segments(hook_context *context, const struct packet *packet, __u32 mtu)
 {
@@ -67,7 +69,7 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	return true;
 }
 
-/* Handles a packet that the pipeline has left with STEP_FRAGMENT. Returns the verdict. */
+/* Handles a packet for which the pipeline has returned STEP_FRAGMENT. Returns the verdict. */
 __noinline int fragment_packet(hook_context *context, struct scratch *scratch)
 {
 	struct packet *packet;
@@ -86,7 +88,10 @@ __noinline int fragment_packet(hook_context *context, struct scratch *scratch)
 	} else {
 		if (!is_fragment(packet) && !complete_checksum(context, packet, crosses))
 			return drop(REASON_REWRITE_FAILED);
-		/* In IPv6, each fragment needs a fragment header. The MTU for a fragment allows for that already. */
+		/*
+		 * Leave room for the IPv6 fragment header. If the packet is already a fragment,
+		 * mtu_before_translation() has done that.
+		 */
 		if (!mark_for_split(context, packet, mtu - (crosses && !is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0)))
 			return drop(REASON_TOO_BIG);
 	}

@@ -221,7 +221,10 @@ static __always_inline void hop_cross_family(hook_context *context, const struct
 		hop->interface |= HOP_BY_TC;
 }
 
-/* Converts the MTU of the rewrite's hop to the largest size of the packet before its rewrite. */
+/*
+ * Adjusts the hop's MTU for a tunnel or a change of address family, so that it applies to the packet before its
+ * rewrite.
+ */
 __noinline int hop_leave_room(hook_context *context, struct scratch *scratch)
 {
 	if (scratch && scratch->rewrite.mode & MODE_CROSS_FAMILY)

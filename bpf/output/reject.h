@@ -309,8 +309,9 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
  * Returns the MTU to report in a "packet too big" error.
  *
  * An IPv6 client on this host is a special case. It sends packets of up to 64 kB to a local address. Linux ignores an
- * MTU that is reported for a local IPv6 address, unless it is below the MTU of that address's interface. So such a
- * client is told the minimum IPv6 MTU. No IPv6 sender is told less, even if its packets continue in IPv4.
+ * MTU that is reported for a local IPv6 address, unless it is below the MTU of that address's interface. So the minimum
+ * IPv6 MTU is reported to such a client. A smaller MTU is never reported to an IPv6 sender, even if its packets are
+ * translated to IPv4.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Verifies and computes the checksum of a whole packet at the TC hook. These functions
- * borrow the per-CPU buffer for RSTs and ICMP errors (struct answer) as temporary storage.
+ * Verifies and computes the checksum of a whole packet at the TC hook. These functions borrow the per-CPU buffer for
+ * RSTs and ICMP errors (struct answer) as temporary storage.
  */
 #ifndef WEIR_OUTPUT_VALID_CHECKSUM_H
 #define WEIR_OUTPUT_VALID_CHECKSUM_H

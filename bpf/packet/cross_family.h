@@ -76,7 +76,10 @@ static __always_inline bool fragment_fields_from_ipv6(hook_context *context, con
 	const struct ipv6_fragment *header;
 
 	if (!is_fragment(packet)) {
-		/* An IPv6 sender never lowers its path MTU below 1,280, so IPv4 routers must fragment smaller packets. */
+		/*
+		 * An IPv6 sender never lowers its path MTU below 1,280 bytes, so IPv4 routers must be allowed to
+		 * fragment packets up to that size.
+		 */
 		fields->may_fragment = !exceeds_mtu(packet, IPV6_MINIMUM_MTU);
 		fields->identification = fields->may_fragment ? bpf_get_prandom_u32() : 0;
 		return true;

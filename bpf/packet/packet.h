@@ -120,8 +120,8 @@ static __always_inline bool is_fragment(const struct packet *packet)
 }
 
 /*
- * Whether this host may fragment the packet. That includes its own IPv4 datagrams with DF. Linux learns no path MTU for
- * the loopback interface, so an ICMP error would not make their sender fragment them.
+ * Whether this host may fragment the packet. IPv4 UDP datagrams that this host sends may be fragmented even with DF:
+ * Linux learns no path MTU for the loopback interface, so an ICMP error would not make the sender fragment them.
  */
 static __always_inline bool allows_fragmentation(const struct packet *packet)
 {

@@ -176,7 +176,7 @@ __noinline int pool_commit(struct packet *packet, struct service *service, struc
 	turn = choice->has_turn ? round_robin_counter(packet, service, choice) : NULL;
 	if (turn)
 		__sync_fetch_and_add(turn, 1);
-	if (service->flags & SERVICE_PER_DATAGRAM) /* a datagram is no connection, and adds no load */
+	if (service->flags & SERVICE_PER_DATAGRAM) /* a datagram is not a connection, and adds no load */
 		return 0;
 	first = choice->client ? first_choice_of(choice->client) : NULL;
 	if (first)

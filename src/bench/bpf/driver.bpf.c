@@ -31,8 +31,8 @@ int drive(struct xdp_md *context)
 	if (!plan)
 		return XDP_ABORTED;
 	/*
-	 * A translation between IPv4 and IPv6 moves the start of the packet. Move it back for every program, so that the
-	 * cost of this call is subtracted too.
+	 * A translation between IPv4 and IPv6 moves the start of the packet. Move it back for every program, so that
+	 * the baseline includes the cost of this call too.
 	 */
 	if (!bpf_xdp_adjust_head(context, (int)(context->data_end - context->data) - FRAME_BYTES) &&
 	    plan_write(plan, context, FRAME_WORDS, &client))

@@ -11,7 +11,10 @@
 #include "output/next_hop.h"
 #include "plan.h"
 
-/* The packet parser comes with next_hop.h. Nothing calls it, but libbpf refuses an object with an undefined symbol. */
+/*
+ * next_hop.h includes the packet parser, which needs this function. It is never called, but libbpf refuses an object
+ * with an undefined symbol.
+ */
 static __always_inline __u32 hook_length(hook_context *context)
 {
 	return context->len;

@@ -173,7 +173,7 @@ final class WeirTables implements AutoCloseable {
         installTranslatedFlows(net, net, count, jiffies);
     }
 
-    /** Adds established full NAT flows from the clients of one address family to the target of the same or the other. */
+    /** Adds established full NAT flows. The clients and the target may differ in address family. */
     void installTranslatedFlows(Addresses clients, Addresses servers, int count, long jiffies) {
         addSources(servers, Math.ceilDiv(count, 1 << Addresses.PORT_BITS));
         int mode = FlowAbi.MODE_FULL_NAT | (clients.v4() == servers.v4() ? 0 : FlowAbi.MODE_CROSS_FAMILY);

@@ -62,7 +62,7 @@ final class SourceNat {
     private boolean isStarted;
     private boolean hasPorts;
 
-    /** Whether a listener translates between IPv4 and IPv6. Only then do targets on this host need a source address. */
+    /** Whether any listener has translated between IPv4 and IPv6. Only then do local targets need a source address. */
     private boolean crossesFamilies;
 
     SourceNat(BpfObjects objects, ConfigTables tables, Sizes sizes, HostRecord record) {

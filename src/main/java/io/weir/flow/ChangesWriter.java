@@ -21,8 +21,8 @@ import java.util.function.Consumer;
  *         32 = with close flags),
  *         listener (2), target (2), client's address (4 or 16), port (2),
  *         age (4) and idle time (4) in milliseconds; if spliced, offset (4) and scales (1); if translated,
- *         the source address (4 or 16, as the target's) and port (2); through a tunnel, the port of GUE or 0 (2); with close flags,
- *         the bits of {@link CloseFlags}, not all zero (1)
+ *         the source address (4 or 16, in the target's family) and port (2); through a tunnel, the port of GUE or
+ *         0 (2); with close flags, the bits of {@link CloseFlags}, not all zero (1)
  * </pre>
  */
 final class ChangesWriter {

@@ -36,7 +36,10 @@ final class FlowFrameWriter {
 
     private FlowFrameWriter() {}
 
-    /** The lowest frame version that can encode this flow: 2 for PLAIN, 3 for SPLICED, and so on. */
+    /**
+     * The lowest frame version that can encode this flow: 2 to 5 for PLAIN to DIRECT, 6 with close flags, and 7 for
+     * CROSS_FAMILY.
+     */
     static int versionFor(FlowRecord flow) {
         if (flow.crossesFamilies()) {
             return NEWEST_VERSION;

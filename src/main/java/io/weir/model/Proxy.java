@@ -160,8 +160,8 @@ public record Proxy(
     }
 
     /**
-     * Whether full NAT translates between IPv4 and IPv6. Without {@link ProxyOption#CROSS_FAMILY}, it does if the default
-     * group has no target in the family of one of the VIPs. A host name counts as a target of both families.
+     * Whether full NAT translates between IPv4 and IPv6. Without {@link ProxyOption#CROSS_FAMILY}, it does if the
+     * default group has no target in the family of one of the VIPs. A host name counts as a target of both families.
      */
     public boolean crossesFamilies() {
         return option(ProxyOption.MODE) == Mode.FULL_NAT

@@ -37,7 +37,7 @@ public record RawEvent(
     /**
      * @param duration the time from establishment to the last packet
      * @param idle the time from the last packet until the data path wrote the event
-     * @param isDeleted whether this node has ended the connection, at a request or because of {@code :on-idle :reset}
+     * @param isDeleted whether this node has ended the connection, on request or because of {@code :on-idle :reset}
      */
     public record End(Duration duration, Duration idle, Flow.Totals totals, FlowEvent.Ending ending, boolean isDeleted)
             implements Change {

@@ -72,7 +72,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void all_other_flows_keep_the_bytes_of_versions_4_to_6() {
+    void flows_without_family_translation_keep_the_encoding_of_versions_4_to_6() {
         FlowRecord tunnelled = FlowCopies.withDirectReturn(
                 Flows.to(Flows.numbered(1), "[2001:db8:1::1]:8080"), Optional.of(DirectReturn.tunnel(6081)));
 

@@ -141,8 +141,8 @@ abstract class CrossFamilyCases {
     }
 
     /**
-     * The router limits only the packets that it forwards to the two ends. So each sender gets its ICMP errors from
-     * the far side of the load balancer, in the other address family.
+     * The router has the small MTU only on its routes to the client and to the server. So each sender gets its ICMP
+     * errors from the far side of the load balancer, in the other address family.
      */
     @Test
     void both_ends_discover_a_path_mtu_of_1400_and_every_byte_arrives() throws Exception {

@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests IPv4 packets without DF that exceed the MTU in full NAT. One host of the {@link Office} network is behind a link
- * of the load balancer with an MTU of 1,400. That host is a target of one proxy, and a client of another.
+ * Tests IPv4 packets without DF that exceed the MTU in full NAT. One host of the {@link Office} network is behind a
+ * link of the load balancer with an MTU of 1,400. That host is a target of one proxy, and a client of another.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FragmentationCases {
@@ -30,7 +30,7 @@ abstract class FragmentationCases {
              :default-target {:ip "%s" :port %d}}
             """;
 
-    /** Which packets must be made smaller. */
+    /** The direction in which packets exceed the MTU. */
     enum Direction {
         TO_THE_TARGET(50, NARROW.v4()),
         TO_THE_CLIENT(52, Office.FAR.v4()),

@@ -259,7 +259,7 @@ class PathMtuTest {
 
     @ParameterizedTest
     @EnumSource
-    void across_families_the_end_beyond_the_load_balancer_learns_an_mtu_that_differs_by_20_bytes(Place place)
+    void the_path_mtu_reported_to_a_sender_of_the_other_family_is_adjusted_by_20_bytes(Place place)
             throws Exception {
         narrow(place);
         boolean isNearClient = place == Place.CLIENT_SIDE || place == Place.CLIENT_CABLE;

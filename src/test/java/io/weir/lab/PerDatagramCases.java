@@ -111,7 +111,7 @@ abstract class PerDatagramCases {
     @ParameterizedTest
     @EnumSource
     void round_robin_divides_the_datagrams_of_one_socket_and_every_answer_returns(Way way) throws IOException {
-        // The servers' gateway is the load balancer, so they can answer only a client on the switch directly.
+        // The servers' gateway is the load balancer, so direct return needs a client on the same switch.
         Host client = way == Way.DIRECT_RETURN ? office.neighbour : office.client;
         for (String vip : way.vip().both()) {
             assertThat(servers(client, vip, way.port(), 40, 20))

@@ -272,7 +272,7 @@ final class CrossFamilyRows {
                     assertThat(identifications).hasSizeGreaterThan(4);
                 }),
                 row(
-                                "an IPv4 packet needs 20 bytes of room, and its sender is told an MTU that allows for them",
+                                "an IPv4 packet grows by 20 bytes, so the MTU reported to its sender is 20 bytes smaller",
                                 story -> {
                                     End end = Crossing.start(story).connects().end(Family.V4);
                                     limitsTo(story, end, 1480);
@@ -285,7 +285,7 @@ final class CrossFamilyRows {
                             limitsTo(story, end, story.v4() ? 1380 : 1420);
                         })
                         .counting(Reason.TOO_BIG),
-                row("a GSO packet is judged by the size of its segments", story -> {
+                row("the MTU applies to the segments of a GSO packet", story -> {
                             Crossing connection = Crossing.start(story, Crossing.MODES, NARROW_TARGET)
                                     .connects();
                             story.path().forgetSums(true);

@@ -150,7 +150,7 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
             return result.network().length <= LARGEST_WITHOUT_DF ? result.withoutDontFragment() : result;
         }
 
-        /** Returns the fragments that the other end must receive for a datagram that is split into this size. */
+        /** Returns the fragments that the other end must receive if a datagram is split into fragments of this size. */
         List<Packet> translatedPieces(Packet datagram, int bytes) {
             return translated(datagram)
                     .withIdentification(datagram.identification() & 0xffff)

@@ -96,7 +96,7 @@ final class FragmentationRows {
                             expected.size(),
                             (step, i) -> step.sent(expected.get(i)));
                 }),
-                row("a fragment that is too large is fragmented again, and only the datagram's end lacks MF", story -> {
+                row("a fragment that is too large is fragmented again, and only the last fragment lacks MF", story -> {
                     Translated flow = narrow(story);
                     Packet datagram = story.udp(CLIENT, VIP, 2 * 1480 - 8);
                     for (int i = 0; i < 2; i++) {

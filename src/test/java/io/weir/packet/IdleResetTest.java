@@ -144,7 +144,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void a_reset_frees_the_connections_place_at_a_full_target() {
+    void a_reset_connection_no_longer_counts_against_the_targets_limit() {
         run(Family.V4, story -> {
             story.pool(resetting(TIMEOUT).withLimits(Map.of(TARGET, 1)));
             story.node(setup -> Pooling.inTurns(setup, TARGET));
@@ -157,7 +157,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void a_connection_is_reset_even_if_its_timeout_is_longer_than_idle_flows_are_remembered() {
+    void a_connection_is_reset_even_if_its_timeout_exceeds_the_retention_of_idle_flows() {
         run(Family.V4, story -> {
             int timeout = Setup.TCP_MEMORY_SECONDS + 100;
             story.pool(resetting(timeout));
@@ -169,7 +169,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void a_dead_peers_connection_is_idle_only_from_its_first_packet_on_this_node() {
+    void the_idle_time_of_a_dead_peers_connection_starts_with_its_first_packet_on_this_node() {
         run(Family.V4, story -> {
             story.pool(resetting(TIMEOUT));
             story.carriedByPeer(TCP);

@@ -333,7 +333,7 @@ final class PerDatagramRows {
 
     private static List<Row> changes() {
         return List.of(
-                row(Mode.NAT, "turning it on ends an existing flow within a second", socket -> {
+                row(Mode.NAT, "turning the key on ends an existing flow within a second", socket -> {
                     Story story = socket.story();
                     story.exchange();
                     socket.uses(TURNS, OTHER_TARGET, TARGET);
@@ -344,7 +344,7 @@ final class PerDatagramRows {
                     socket.reaches(TARGET, OTHER_TARGET);
                     socket.isAnsweredBy(TARGET, OTHER_TARGET);
                 }),
-                row(Mode.NAT, "after it is turned off, a socket keeps one target, and late answers return", socket -> {
+                row(Mode.NAT, "with the key off again, a socket keeps one target, and late answers return", socket -> {
                     socket.uses(TURNS, OTHER_TARGET, TARGET);
                     socket.reaches(OTHER_TARGET, TARGET);
                     socket.uses(Pooling.NONE, TARGET);

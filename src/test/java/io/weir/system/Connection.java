@@ -116,7 +116,7 @@ final class Connection {
     volatile boolean timedOut;
     volatile boolean wasReset;
 
-    /** When the client began its last complete exchange. The connection cannot have been idle since before then. */
+    /** When the client began its last complete exchange. The connection's idle time cannot have begun earlier. */
     volatile double lastExchange = NEVER;
 
     /** With {@code :per-datagram}, each answered datagram, recorded as if it were a flow of its own. */

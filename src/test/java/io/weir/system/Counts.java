@@ -76,7 +76,10 @@ final class Counts {
                         .equals(row.path("target-id").asText());
     }
 
-    /** Whether Weir must count this open connection. Direct server return stops counting at the client's FIN, and :on-idle :reset just before the endpoints get their RSTs. */
+    /**
+     * Whether Weir must count this open connection. In direct server return, Weir stops counting it at the client's
+     * FIN. With {@code :on-idle :reset}, Weir stops just before the endpoints get their RSTs.
+     */
     static boolean isCertain(History history, Connection connection) {
         return !history.mayBeLost(connection)
                 && !connection.isDueForIdleReset(history.now())

@@ -121,8 +121,8 @@ enum Feature {
     SOURCE_NETWORKS(Kind.NEWER_SITE);
 
     /**
-     * The kinds of features. NETWORK, SITE, NEWER_SITE, EVENT and ACCIDENT features apply to a whole scenario. The others apply to
-     * a single service.
+     * The kinds of features. NETWORK, SITE, NEWER_SITE, EVENT and ACCIDENT features apply to a whole scenario. The
+     * others apply to a single service.
      */
     enum Kind {
         NETWORK,
@@ -217,8 +217,8 @@ enum Feature {
             // CLIENTS_ON_NODES makes Weir listen on the loopback interface, which does not support native XDP.
             case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
             case PER_DATAGRAM -> List.of(HASHED_PERSISTENCE, STORED_PERSISTENCE);
-            // A server on a node may get its own replies back from the router. The node does not trust those, so it
-            // misses the server's FIN, as the manual says.
+            // The router may send the replies of a server on a node back to that same node. The node does not trust
+            // those replies, so it misses the server's FIN; see docs/full-nat.md.
             case SOURCE_NETWORKS -> List.of(SERVERS_ON_NODES);
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);

@@ -105,7 +105,10 @@ record NodeEvents(Site site, History history) {
         site.setInService(node, true);
     }
 
-    /** Whether a connection's client, server or source address belongs to a node's host. An address in a source network does not. */
+    /**
+     * Whether a connection's client, server or source address belongs to a node's host. An address in a source network
+     * does not.
+     */
     private boolean dependsOn(Node node, Connection connection) {
         Connection.Plan plan = connection.plan;
         Address own = Address.node(plan.service().serverNet(), node.index);

@@ -73,7 +73,7 @@ final class BgpOptions {
         return sources.stream().map(word -> word.replaceFirst("/.*", "")).toList();
     }
 
-    /** Returns the values of --source-address for a node that joins the cluster of the node with this file. */
+    /** Returns the values of --source-address for a joining node. {@code ofPeer} is the inviting node's file. */
     static List<String> joiningSources(String ofPeer, List<IpAddress> own) {
         Settings peer = ofPeer.contains(":source-networks")
                 ? ConfigFile.parse(ofPeer, "the inviting node's file").settings()

@@ -177,7 +177,7 @@ public final class PinnedStatus {
         Map<String, Double> ofFamily = new HashMap<>();
         counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
                 .ifPresent(target -> ofFamily.merge(target.toString(), count * part, Double::sum)));
-        shares.putAll(ofFamily); // a target that serves clients of both families has the same share of each
+        shares.putAll(ofFamily); // replace, not add: a target can be in the lookup tables of both families
     }
 
     private static List<TargetView> targets(Image image, Counters counters) {

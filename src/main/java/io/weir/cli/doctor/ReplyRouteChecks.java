@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Checks that BGP brings the targets' replies to the source networks in on the interface that leads to the targets. */
+/** Checks that the targets' replies to the source networks arrive on the interface that leads to the targets. */
 record ReplyRouteChecks(Desired desired, Network network) {
 
     List<Finding> examine() {
@@ -34,7 +34,7 @@ record ReplyRouteChecks(Desired desired, Network network) {
 
     List<Finding> examine(BgpStatus status) {
         if (status.trouble().isPresent()) {
-            return List.of(); // the check of the VIPs reports it
+            return List.of(); // VipChecks reports the BIRD error
         }
         return status.sources().stream()
                 .flatMap(source -> status.isExported(source)

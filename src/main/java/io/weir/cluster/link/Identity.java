@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 
 /**
  * A node's identity, sent encrypted when two nodes connect. Later versions may append fields, so trailing bytes are
- * ignored. The boolean fields are sent as bits of a capability byte, which the first version of the format lacks.
- * All its bits are in use, so a second capability byte ends the identity.
+ * ignored. The boolean fields are sent as bits of a capability byte, which the first version of the format lacks. All 8
+ * bits are in use, so a second capability byte follows the other fields.
  *
  * @param boot a random id that changes whenever the node's process restarts
  * @param age the time since the node started. It is not a timestamp, because the clocks of hosts differ
@@ -48,7 +48,8 @@ public record Identity(
 
     /**
      * A node's readiness for a failover. Peers check it before they move VIPs to or from the node. If capability bit 5
-     * is set, the identity has {@code owners} and {@code incomplete} after the name, each preceded by its length (1 byte).
+     * is set, the identity has {@code owners} and {@code incomplete} after the name, each preceded by its length (1
+     * byte).
      *
      * @param isOut whether the node is unable to take a VIP (bit 4)
      * @param owners the name hashes of the peers whose connections are replicated on the node

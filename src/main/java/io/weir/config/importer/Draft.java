@@ -81,8 +81,9 @@ final class Draft {
     }
 
     /**
-     * Returns the wildcard addresses on which the program has the ports of a wildcard listener; empty for any other
-     * listener. A proxy serves the same address families on all its ports, so ports that differ need separate proxies.
+     * Returns all wildcard addresses on which the original program listens with this listener's ports; empty if the
+     * listener has a specific address. A proxy serves the same address families on all its ports, so ports with
+     * different families need separate proxies.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         return !listener.address().isUnspecified()
@@ -211,8 +212,8 @@ final class Draft {
     }
 
     /**
-     * Returns the keys that end a TCP connection after this idle time. A time beyond Weir's limit ends no connection,
-     * because the connection would end too early.
+     * Returns the keys that end a TCP connection after this idle time. A time above Weir's maximum gets no
+     * {@code :on-idle :reset}, because the clamped timeout would end connections too early.
      */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));

@@ -293,9 +293,9 @@ final class HaproxySection {
     }
 
     /**
-     * Returns how long HAProxy lets a connection to this backend be idle. In TCP mode, "timeout tunnel" replaces the
-     * timeouts of both sides, of which otherwise the shorter one ends the connection. In HTTP mode, each timeout has
-     * its own phase of a request. Weir does not see the phases, so it must allow the longest timeout.
+     * Returns how long HAProxy lets a connection to this backend be idle. In TCP mode, that is "timeout tunnel" if it
+     * is set, or else the shorter of the client and server timeouts. In HTTP mode, each timeout applies to one phase of
+     * a request. Weir does not see the phases, so it must allow the longest timeout.
      */
     private long idleMillis(HaproxySection backend) {
         long client = timeoutOr("client", NEVER);

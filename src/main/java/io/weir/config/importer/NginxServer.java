@@ -212,8 +212,8 @@ final class NginxServer {
     }
 
     /**
-     * Whether nginx selects a server for each datagram. It does if a UDP session ends with its first datagram: because
-     * that is the limit, or because no response is expected. Other limits cause a remark.
+     * Whether nginx selects a server for each datagram. It does with "proxy_requests 1", or with "proxy_responses 0"
+     * and no request limit, because a UDP session then ends with its first datagram. Other limits cause a remark.
      */
     private boolean isPerDatagram() {
         if (!listensOn(Protocol.UDP)) {

@@ -206,7 +206,7 @@ public final class ProxyKeys {
         }
     }
 
-    /** Refuses source addresses that no connection could use, because they all have the other family than the VIPs. */
+    /** Refuses source addresses that no connection could use, because none of them has the VIPs' address family. */
     private static void checkSourceFamily(Keys<Proxy> keys, Proxy proxy) {
         List<IpAddress> sources = proxy.option(ProxyOption.SOURCE_ADDRESSES).orElse(List.of());
         proxy.listen()

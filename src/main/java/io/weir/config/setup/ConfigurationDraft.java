@@ -111,7 +111,7 @@ final class ConfigurationDraft {
 
     private static String sourceNetworks(SetupRequest request) {
         return vector(
-                "\n  ;; The same on all nodes, while each has its own :source-addresses in it.\n  :source-networks",
+                "\n  ;; The same on all nodes. Each node has its own :source-addresses in these networks.\n  :source-networks",
                 request.sourceNetworks());
     }
 

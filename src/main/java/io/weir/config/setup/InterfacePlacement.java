@@ -23,7 +23,8 @@ import java.util.stream.Stream;
  * @param clients the client-facing interface of each VIP
  * @param own this host's address for traffic to its peer; empty without a peer
  * @param gateways the backends' default gateways, each with this host's address in the same network
- * @param sources the requested source addresses other than VIPs and routed ones, each with this host's address in the same network
+ * @param sources the requested source addresses that are neither VIPs nor in a source network, each with this host's
+ *     address in the same network
  * @param hairpins the VIPs whose clients are on the same link as the backends
  * @param routed the VIPs that have a backend behind a router
  * @param routerId with BGP, an address of this host, preferably IPv4

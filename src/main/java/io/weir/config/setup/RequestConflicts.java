@@ -122,7 +122,7 @@ final class RequestConflicts {
         }
     }
 
-    /** @throws SetupException if no VIP leads to a backend, because of its address family */
+    /** @throws SetupException if a backend would get no clients because of its address family */
     static void refuseUseless(SetupRequest request) {
         request.targets().forEach(target -> requireVip(target, request));
     }

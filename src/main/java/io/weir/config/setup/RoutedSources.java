@@ -71,7 +71,7 @@ public final class RoutedSources {
         return targetInterfaces(router.family()).anyMatch(name -> link.equals(Optional.of(name)));
     }
 
-    /** Returns what BIRD's export condition for a router needs in addition; empty if the router gets all routes. */
+    /** Returns the suffix of BIRD's export condition for a router; empty if the router gets all routes. */
     String exportCondition(IpAddress router) {
         String prefixes = request.sourceNetworks().stream()
                 .filter(prefix -> prefix.address().family() == router.family())
@@ -94,7 +94,7 @@ public final class RoutedSources {
         List<String> notes = new ArrayList<>();
         for (Cidr prefix : request.sourceNetworks()) {
             notes.addAll(List.of(
-                    "The network must provide, for " + prefix + ":",
+                    "Requirements for the source network " + prefix + ":",
                     "  - "
                             + routers(prefix.address().family())
                                     .filter(this::carriesReplies)
@@ -117,7 +117,7 @@ public final class RoutedSources {
         return notes;
     }
 
-    /** Returns the options that a further node needs, with a placeholder for each address; empty or with a space first. */
+    /** Returns the --source-address options for another node, each with a leading space and a placeholder address. */
     public static String placeholders(List<Cidr> networks) {
         return networks.stream()
                 .map(prefix -> " --source-address ADDRESS/" + prefix.prefixLength())

@@ -48,7 +48,7 @@ public final class Setup {
                 ofPeer, ConfigurationDraft.ownSources(request, place).strip());
     }
 
-    /** Adapts a peer's hand-written configuration file. Without addresses, the file stays as it is. */
+    /** Replaces the source addresses in a peer's hand-written file with {@code own}, unless that list is empty. */
     public static String withSources(String ofPeer, List<IpAddress> own) {
         return withSourcesKey(ofPeer, ConfigurationDraft.sourcesKey("", own));
     }

@@ -61,7 +61,10 @@ public record SetupRequest(
         return peer.isPresent() && peering.isEmpty();
     }
 
-    /** Returns the address family of a VIP's backends. In full NAT, it is the other one if the VIP's own has none. */
+    /**
+     * Returns the address family of a VIP's backends. It is the VIP's family, except in full NAT if no backend has that
+     * family.
+     */
     IpAddress.Family backendFamily(IpAddress vip) {
         List<IpAddress.Family> families =
                 targets.stream().map(target -> target.address().family()).toList();

@@ -87,8 +87,8 @@ public final class StoredFlow {
     }
 
     /**
-     * Returns the target's address and port, whose address family depends on the mode and the tunnel. Both arguments are
-     * 0 for a record from an earlier version that has no such fields.
+     * Returns the target's address and port, whose address family depends on the mode and the tunnel. Both arguments
+     * are 0 for a record from an earlier version that has no such fields.
      */
     public Flow.Peer target(int mode, int tunnel) {
         IpAddress.Family family = tunnel == 0 ? translatedFamily(family(), mode) : Tunnel.family(tunnel);

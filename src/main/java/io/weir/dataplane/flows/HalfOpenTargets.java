@@ -90,7 +90,10 @@ public final class HalfOpenTargets {
         return found;
     }
 
-    /** Such a record stays for the whole UDP timeout, but it leads no datagram to a drained target. */
+    /**
+     * Whether a {@code :per-datagram} record expects no more answers. It stays for the whole UDP timeout, but a drain
+     * need not wait for it, because a drained target gets no more datagrams.
+     */
     private boolean isIdlePerDatagram(StoredFlow stored, long now) {
         return stored.state() == FlowState.PER_DATAGRAM
                 && Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now) > jiffies.of(ANSWER_TIME);

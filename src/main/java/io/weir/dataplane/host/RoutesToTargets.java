@@ -42,7 +42,7 @@ public final class RoutesToTargets implements AutoCloseable {
         return table.sourceTo(address.bytes(), zone).map(source -> route(source, address));
     }
 
-    /** Like {@link #to}, but also for a target on this host. Clients of the other family need a source address there. */
+    /** Like {@link #to}, but also for a target on this host, which needs a source address for cross-family clients. */
     public Optional<Route> toLocalOrRemote(Endpoint target) {
         return to(target)
                 .or(() -> table.sourceToOwn(target.address().bytes()).map(source -> route(source, target.address())));

@@ -82,7 +82,7 @@ public final class Hooks {
         if (desired.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // No peer has a flow to a loopback address, so only the other family matters for such a target.
+        // A peer has no flows to a loopback address, so only cross-family clients make such a target need loopback.
         if (names.remove(ReplyPaths.LOOPBACK_ADDRESS)
                 && desired.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);

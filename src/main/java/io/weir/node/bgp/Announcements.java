@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The VIPs and source prefixes that BIRD should announce. Each is a blackhole route in an otherwise unused kernel routing
- * table, which BIRD imports. The routes remain when the Weir process exits, but not after a reboot. Not thread-safe.
+ * The VIPs and source prefixes that BIRD should announce. Each is a blackhole route in an otherwise unused kernel
+ * routing table, which BIRD imports. The routes remain when the Weir process exits, but not after a reboot. Not
+ * thread-safe.
  */
 public final class Announcements {
 

@@ -76,7 +76,7 @@ public final class Announcer implements AutoCloseable {
                 .flatMap(desired -> SourcePrefixes.of(desired).stream())
                 .map(prefix -> new Source(prefix, withheld))
                 .toList();
-        // The sources come first, so that the reply to a client's first SYN already finds its way back to this node.
+        // Announce the source prefixes before the VIPs, so that the reply to the first SYN is routed to this node.
         announcements.set(
                 settings.routeTable(),
                 Stream.concat(

@@ -164,7 +164,10 @@ public final class Bird {
         throw new EOFException("connection closed");
     }
 
-    /** Returns the host routes and source prefixes in a list of routes. Other prefixes, such as aggregates, are not Weir's. */
+    /**
+     * Returns the host routes and source prefixes in a list of routes. Other prefixes, such as aggregates, are not
+     * Weir's.
+     */
     static List<String> ownRoutes(String routes, List<Cidr> sources) {
         return ROUTE.matcher(routes)
                 .results()

@@ -9,9 +9,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The routes that bring the targets' replies back in full NAT. Each node announces its own source addresses, and the
- * networks that contain those of all nodes. Routers prefer the longest prefix, so a reply goes to the node that opened
- * the connection. If that node is gone, the reply goes to any other node, which has a replica of the connection.
+ * The routes for the targets' replies in full NAT. Each node announces its own source addresses, and the source
+ * networks, which contain the source addresses of all nodes. Routers prefer the longest prefix, so a reply goes to the
+ * node that opened the connection. If that node is gone, the reply goes to any other node, which has a replica of the
+ * connection.
  */
 public final class SourcePrefixes {
 

@@ -97,7 +97,7 @@ record SourceObstacles(
                         + " is behind a router, so it cannot be reached by MAC address: write :encapsulation :ipip");
     }
 
-    /** Finds a target whose traffic the routers would send to the nodes, because these announce its address. */
+    /** Finds a target in a source network. Routers would send its traffic to the nodes, which announce that network. */
     private Stream<String> targetInSourceNetwork(Proxy proxy, Set<Endpoint> targets) {
         return targets.stream()
                 .filter(target -> settings.bgp().enabled() && settings.isInSourceNetwork(target.address()))
@@ -167,7 +167,10 @@ record SourceObstacles(
                 .flatMap(lines -> lines.map(Finding::warning));
     }
 
-    /** With BGP, a source address must belong to one node, and its replies must reach the others when that node is gone. */
+    /**
+     * With BGP, a source address must belong to one node, and replies to it must reach the other nodes when that node
+     * is gone.
+     */
     private Optional<String> riskWithBgp(SourceUse use, Proxy proxy) {
         if (use.origin() != Origin.LISTED) {
             return Optional.of(

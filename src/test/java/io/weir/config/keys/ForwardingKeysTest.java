@@ -56,7 +56,7 @@ class ForwardingKeysTest {
                 .contains(Flag.CROSS_FAMILY);
     }
 
-    /** Versions without the key accept all these files, so a client must not reach more targets than it did there. */
+    /** Earlier versions accept all these files, so an upgrade must not let a client reach more targets. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
         ``                                       | V4    | :mode :full-nat
@@ -91,7 +91,7 @@ class ForwardingKeysTest {
         ``                      | :per-datagram true :session-persistence {:timeout-sec 60} | per-datagram: :session-persistence keeps each client on one target
         ``                      | :on-idle :close                              | :keep or :reset
         """)
-    void a_key_that_cannot_work_is_refused_with_its_place_and_a_remedy(String listen, String keys, String message) {
+    void a_key_that_cannot_work_is_refused_with_its_location_and_a_fix(String listen, String keys, String message) {
         assertThatThrownBy(() -> file(listen, "V4", keys))
                 .isInstanceOfSatisfying(
                         ConfigException.class,

@@ -74,7 +74,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void each_group_of_a_proxy_is_translated_or_not_by_its_own_targets() {
+    void the_targets_of_each_group_decide_whether_its_clients_are_translated() {
         apply("web: eth0 80 tcp -> 10.0.0.1:80 [2001:db8::1]:80; 2001:db8:c::/48 -> 10.0.0.9:80", Optional.of(true));
 
         assertThat(hosts(Family.V6)).containsOnly(V6);
