@@ -115,7 +115,8 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :
-		    options && bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct iphdr), BPF_F_RECOMPUTE_CSUM))
+		    options &&
+			    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct iphdr), BPF_F_RECOMPUTE_CSUM))
 		return false;
 	return !bpf_skb_change_proto(context, ethertype_of(other_family(packet->family)), 0) &&
 	       !(extension_bytes && bpf_skb_adjust_room(context, extension_bytes, BPF_ADJ_ROOM_NET, 0));
@@ -131,7 +132,8 @@ __noinline bool prepare_other_family(hook_context *context, struct packet *packe
 		return false;
 	if (packet->family == FAMILY_V6)
 		return !is_fragment(packet) || final_fragment_header(context, packet);
-	return !lacks_udp_checksum(context, packet) || (!is_fragment(packet) && complete_checksum(context, packet, true));
+	return !lacks_udp_checksum(context, packet) ||
+	       (!is_fragment(packet) && complete_checksum(context, packet, true));
 }
 
 __noinline enum step tc_translate(hook_context *context, struct scratch *scratch)

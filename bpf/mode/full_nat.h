@@ -44,7 +44,8 @@ __noinline bool is_on_this_host(struct target *target)
 }
 
 /* Whether a listener with these flags translates the source of a client's packets to a target. */
-static __always_inline bool translates_source(__u32 flags, const struct target *target, __u8 family, const __be32 *client)
+static __always_inline bool translates_source(__u32 flags, const struct target *target, __u8 family,
+					      const __be32 *client)
 {
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;

@@ -26,7 +26,8 @@
 static __always_inline int pointer_to_ipv6(__u32 pointer)
 {
 	if (pointer >= offsetof(struct iphdr, saddr) && pointer < sizeof(struct iphdr))
-		return pointer < offsetof(struct iphdr, daddr) ? offsetof(struct ipv6hdr, saddr) : offsetof(struct ipv6hdr, daddr);
+		return pointer < offsetof(struct iphdr, daddr) ? offsetof(struct ipv6hdr, saddr) :
+								 offsetof(struct ipv6hdr, daddr);
 	if (pointer == offsetof(struct iphdr, ttl))
 		return offsetof(struct ipv6hdr, hop_limit);
 	if (pointer == offsetof(struct iphdr, protocol))
@@ -40,14 +41,16 @@ static __always_inline int pointer_to_ipv6(__u32 pointer)
 static __always_inline int pointer_to_ipv4(__u32 pointer)
 {
 	if (pointer >= offsetof(struct ipv6hdr, saddr) && pointer < sizeof(struct ipv6hdr))
-		return pointer < offsetof(struct ipv6hdr, daddr) ? offsetof(struct iphdr, saddr) : offsetof(struct iphdr, daddr);
+		return pointer < offsetof(struct ipv6hdr, daddr) ? offsetof(struct iphdr, saddr) :
+								   offsetof(struct iphdr, daddr);
 	if (pointer == offsetof(struct ipv6hdr, hop_limit))
 		return offsetof(struct iphdr, ttl);
 	if (pointer == offsetof(struct ipv6hdr, nexthdr))
 		return offsetof(struct iphdr, protocol);
 	if (pointer < offsetof(struct iphdr, tot_len))
 		return pointer;
-	return pointer / 2 == offsetof(struct ipv6hdr, payload_len) / 2 ? (int)offsetof(struct iphdr, tot_len) : NO_FIELD;
+	return pointer / 2 == offsetof(struct ipv6hdr, payload_len) / 2 ? (int)offsetof(struct iphdr, tot_len) :
+									  NO_FIELD;
 }
 
 static __always_inline bool icmp_set(struct icmp_header *icmp, __u8 type, __u8 code, __u32 rest)
@@ -74,7 +77,8 @@ __noinline bool icmp_header_to_ipv6(struct icmp_header *icmp)
 		       icmp_set(icmp, ICMPV6_PARAMETER_PROBLEM, 0, pointer);
 	switch (icmp->code) {
 	case ICMP_PROTOCOL_UNREACHABLE:
-		return icmp_set(icmp, ICMPV6_PARAMETER_PROBLEM, ICMPV6_UNKNOWN_NEXT_HEADER, offsetof(struct ipv6hdr, nexthdr));
+		return icmp_set(icmp, ICMPV6_PARAMETER_PROBLEM, ICMPV6_UNKNOWN_NEXT_HEADER,
+				offsetof(struct ipv6hdr, nexthdr));
 	case ICMP_PORT_UNREACHABLE:
 		return icmp_set(icmp, ICMPV6_DESTINATION_UNREACHABLE, ICMPV6_PORT_UNREACHABLE, 0);
 	case ICMP_FRAGMENTATION_NEEDED:
@@ -170,7 +174,9 @@ __noinline int icmp_build(hook_context *context, struct scratch *scratch, struct
 	header = answer_header_length(&quoted);
 	protocol = quoted.family == FAMILY_V4 ? IPPROTO_ICMP : IPPROTO_ICMPV6;
 	body = answer->packet + header + sizeof(*icmp);
-	bytes = at_most(scratch->packet.network + scratch->packet.bytes - scratch->quote.transport - 1, QUOTED_MAX_BYTES - 1) + 1;
+	bytes = at_most(scratch->packet.network + scratch->packet.bytes - scratch->quote.transport - 1,
+			QUOTED_MAX_BYTES - 1) +
+		1;
 
 	/* answer_ip_header() swaps the addresses, and writes to the start of the buffer. */
 	__builtin_memcpy(quoted.key.source, scratch->rewrite.source.address, sizeof(quoted.key.source));
@@ -205,13 +211,16 @@ __noinline bool icmp_change_family(hook_context *context, struct scratch *scratc
 		return false;
 	if (!(packet->family == FAMILY_V4 ?
 		      icmp_header_to_ipv6(&icmp) :
-		      icmp_header_to_ipv4(&icmp, IP_HEADER_DIFFERENCE +
-							 (scratch->quote.transport - scratch->quote.network > (int)sizeof(struct ipv6hdr) ?
-								  sizeof(struct ipv6_fragment) : 0))))
+		      icmp_header_to_ipv4(&icmp,
+					  IP_HEADER_DIFFERENCE + (scratch->quote.transport - scratch->quote.network >
+										  (int)sizeof(struct ipv6hdr) ?
+									  sizeof(struct ipv6_fragment) :
+									  0))))
 		return false;
 	payload = quoted_transport_rewrite(context, scratch);
 	length = payload < 0 ? 0 : icmp_build(context, scratch, &icmp, payload);
-	return length > 0 && answer_change_family(context, other_family(packet->family)) && answer_store(context, length);
+	return length > 0 && answer_change_family(context, other_family(packet->family)) &&
+	       answer_store(context, length);
 }
 
 #endif

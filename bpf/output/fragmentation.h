@@ -92,7 +92,8 @@ __noinline int fragment_packet(hook_context *context, struct scratch *scratch)
 		 * Leave room for the IPv6 fragment header. If the packet is already a fragment,
 		 * mtu_before_translation() has done that.
 		 */
-		if (!mark_for_split(context, packet, mtu - (crosses && !is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0)))
+		if (!mark_for_split(context, packet,
+				    mtu - (crosses && !is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0)))
 			return drop(REASON_TOO_BIG);
 	}
 	count_reason(REASON_FRAGMENTED);

@@ -48,7 +48,8 @@ static __always_inline bool translate_transport(hook_context *context, const str
 	if (packet->flags & PACKET_LATER_FRAGMENT)
 		return true;
 	if (!rewrite_ports(context, packet->transport, &rewrite->source, &rewrite->destination) ||
-	    !hook_fix_checksum(context, packet, rewrite_address_delta(rewrite), rewrite_port_delta(rewrite) + mode_delta))
+	    !hook_fix_checksum(context, packet, rewrite_address_delta(rewrite),
+			       rewrite_port_delta(rewrite) + mode_delta))
 		return false;
 	/* hook_fix_checksum() assumes that the IPv6 addresses were rewritten in place, which does not happen here. */
 	if (packet->family == FAMILY_V6)
@@ -103,7 +104,8 @@ static __always_inline bool fragment_header_append(hook_context *context, const 
 		return false;
 	*header = (struct ipv6_fragment){
 		.next = packet->key.protocol,
-		.offset = bpf_htons(bpf_ntohs(fragment) << 3) | (fragment & IPV4_MORE_FRAGMENTS ? IPV6_MORE_FRAGMENTS : 0),
+		.offset = bpf_htons(bpf_ntohs(fragment) << 3) |
+			  (fragment & IPV4_MORE_FRAGMENTS ? IPV6_MORE_FRAGMENTS : 0),
 		.identification = packet->identification << 16,
 	};
 	hook_update_checksum(context, checksum_fold((__u64) * (const __u32 *)header + header->identification));

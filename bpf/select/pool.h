@@ -106,8 +106,9 @@ static __always_inline int least_loaded(const struct choice *choice, __u32 prefe
  */
 static __always_inline int datagram_target(const struct packet *packet, const __u64 *turn, struct choice *choice)
 {
-	__u32 random = is_fragment(packet) ? hash_mix(choice->slot, packet->identification) * 0x94d049bb133111ebULL >> 32 :
-					     bpf_get_prandom_u32();
+	__u32 random = is_fragment(packet) ?
+			       hash_mix(choice->slot, packet->identification) * 0x94d049bb133111ebULL >> 32 :
+			       bpf_get_prandom_u32();
 
 	choice->has_turn = turn && !is_fragment(packet);
 	if (turn && choice->has_turn)

@@ -166,7 +166,8 @@ public record Proxy(
     public boolean crossesFamilies() {
         return option(ProxyOption.MODE) == Mode.FULL_NAT
                 && option(ProxyOption.CROSS_FAMILY)
-                        .orElseGet(() -> listen.addresses().stream().anyMatch(vip -> !Rules.mayServe(defaultGroup, vip.family())));
+                        .orElseGet(() -> listen.addresses().stream()
+                                .anyMatch(vip -> !Rules.mayServe(defaultGroup, vip.family())));
     }
 
     /** Returns the configured source NAT addresses, sorted. If a family has none, Weir chooses an address itself. */

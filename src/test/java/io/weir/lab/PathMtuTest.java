@@ -259,8 +259,7 @@ class PathMtuTest {
 
     @ParameterizedTest
     @EnumSource
-    void the_path_mtu_reported_to_a_sender_of_the_other_family_is_adjusted_by_20_bytes(Place place)
-            throws Exception {
+    void the_path_mtu_reported_to_a_sender_of_the_other_family_is_adjusted_by_20_bytes(Place place) throws Exception {
         narrow(place);
         boolean isNearClient = place == Place.CLIENT_SIDE || place == Place.CLIENT_CABLE;
 

@@ -183,7 +183,7 @@ public record Identity(
                             (abilities & OUT) != 0, hasMarks ? marks(in) : List.of(), hasMarks ? marks(in) : List.of()),
                     (abilities & PERSISTENCE) != 0,
                     (abilities & CLOSE_FLAGS) != 0,
- in.available() > 0 && (in.readUnsignedByte() & CROSS_FAMILY) != 0);
+                    in.available() > 0 && (in.readUnsignedByte() & CROSS_FAMILY) != 0);
         } catch (IOException | IllegalArgumentException malformed) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }

@@ -194,7 +194,8 @@ public final class ProxyKeys {
         }
     }
 
-    private static void perDatagram(Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen, boolean isPersistent) {
+    private static void perDatagram(
+            Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen, boolean isPersistent) {
         if (!options.optional(
                 "per-datagram", "each UDP datagram chooses a target", Kind.flag(), ProxyOption.PER_DATAGRAM)) {
             return;
@@ -202,7 +203,8 @@ public final class ProxyKeys {
         if (listen.filter(all -> !all.protocols().contains(Protocol.UDP)).isPresent()) {
             keys.refuse("per-datagram", "this proxy does not listen on UDP: add :udp to :protocols, or leave it out");
         } else if (isPersistent) {
-            keys.refuse("per-datagram", ":session-persistence keeps each client on one target: leave out one of the two");
+            keys.refuse(
+                    "per-datagram", ":session-persistence keeps each client on one target: leave out one of the two");
         }
     }
 
@@ -216,8 +218,8 @@ public final class ProxyKeys {
                         && sources.stream().noneMatch(source -> source.family() == family))
                 .ifPresent(_ -> keys.refuse(
                         "source-addresses",
-                        "none of them has the family of the VIP " + proxy.listen().address().orElseThrow()
-                                + ": write one that has, or :auto"));
+                        "none of them has the family of the VIP "
+                                + proxy.listen().address().orElseThrow() + ": write one that has, or :auto"));
     }
 
     private static Kind<List<IpAddress>> sourceAddresses() {

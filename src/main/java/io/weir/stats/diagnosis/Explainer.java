@@ -286,7 +286,9 @@ final class Explainer {
         boolean isPerDatagram = question.protocol() == Protocol.UDP
                 && proxy.filter(status -> status.proxy().option(ProxyOption.PER_DATAGRAM))
                         .isPresent();
-        return isPerDatagram && prediction.choice() == Prediction.Choice.TURN ? "; round robin advances with each datagram" : "";
+        return isPerDatagram && prediction.choice() == Prediction.Choice.TURN
+                ? "; round robin advances with each datagram"
+                : "";
     }
 
     private String translation(Flow.Peer source) {
