@@ -18,6 +18,7 @@ import java.util.RandomAccess;
  * <li>{@link Group}: the options of targets, on the targets
  * <li>{@link HealthCheck}: its options, on the expected codes
  * <li>{@link Cluster} and {@link Settings}: newer settings, on the cluster's seeds
+ * <li>{@link BgpStatus}: its source prefixes, on the VIPs
  * <li>{@code Probe}: its proxy, on the check's expected codes
  * <li>{@code Connections.Page}: translated sources, on the connections
  * </ul>

@@ -6,18 +6,36 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The VIPs and source prefixes that a node announces by BGP, and its BGP sessions.
+ * The VIPs and source prefixes that a node announces by BGP, and its BGP sessions. The prefixes are a hidden field
+ * (see {@link AnnotatedList}).
  *
  * @param trouble the error, if the sessions cannot be queried or the VIPs cannot be passed to BIRD
  */
-public record BgpStatus(List<Vip> vips, List<Source> sources, List<Session> sessions, Optional<String> trouble) {
+public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String> trouble) {
 
     /** The status of a node that does not use BGP. */
     public static final BgpStatus NONE = new BgpStatus(List.of(), List.of(), Optional.empty());
 
-    /** Creates the status of a node without source networks. */
-    public BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String> trouble) {
-        this(vips, List.of(), sessions, trouble);
+    public BgpStatus withSources(List<Source> sources) {
+        return new BgpStatus(AnnotatedList.of(vips, List.copyOf(sources), List.of()), sessions, trouble);
+    }
+
+    public List<Source> sources() {
+        return AnnotatedList.note(vips, List.of());
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof BgpStatus status && values().equals(status.values());
+    }
+
+    @Override
+    public int hashCode() {
+        return values().hashCode();
+    }
+
+    private List<Object> values() {
+        return List.of(vips, sources(), sessions, trouble);
     }
 
     /**
@@ -107,7 +125,7 @@ public record BgpStatus(List<Vip> vips, List<Source> sources, List<Session> sess
     }
 
     private Optional<String> unexportedSource() {
-        return sources.stream()
+        return sources().stream()
                 .filter(source -> source.isAnnounced()
                         && !isExported(source)
                         && sessions.stream().allMatch(Session::established))

@@ -41,6 +41,7 @@ class HiddenFieldsTest {
             ControlPlane.class, List.of("SettingsKeys"),
             Settings.class, List.of("SettingsKeys"),
             Probe.class, List.of("HealthChecks", "ProbeRoutes"),
+            BgpStatus.class, List.of("Announcer", "Bird"),
             Connections.Page.class, List.of());
 
     private static final List<CompiledClass> WEIR = CompiledClass.ofProgram();

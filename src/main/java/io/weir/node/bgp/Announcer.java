@@ -63,7 +63,8 @@ public final class Announcer implements AutoCloseable {
             update(routes.orElseThrow());
         } catch (RuntimeException failed) {
             String problem = "cannot pass the VIPs to BIRD, trying again: " + failed.getMessage();
-            status = new BgpStatus(status.vips(), status.sources(), status.sessions(), Optional.of(problem));
+            status =
+                    new BgpStatus(status.vips(), status.sessions(), Optional.of(problem)).withSources(status.sources());
         }
     }
 

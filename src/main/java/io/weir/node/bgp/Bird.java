@@ -53,9 +53,10 @@ public final class Bird {
     public static BgpStatus status(Bgp settings, List<BgpStatus.Vip> vips, List<BgpStatus.Source> sources) {
         try {
             List<Cidr> prefixes = sources.stream().map(BgpStatus.Source::prefix).toList();
-            return new BgpStatus(vips, sources, sessions(settings.controlSocket(), prefixes), Optional.empty());
+            return new BgpStatus(vips, sessions(settings.controlSocket(), prefixes), Optional.empty())
+                    .withSources(sources);
         } catch (IOException failed) {
-            return new BgpStatus(vips, sources, List.of(), Optional.ofNullable(failed.getMessage()));
+            return new BgpStatus(vips, List.of(), Optional.ofNullable(failed.getMessage())).withSources(sources);
         }
     }
 

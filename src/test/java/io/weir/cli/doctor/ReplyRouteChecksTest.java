@@ -32,10 +32,10 @@ class ReplyRouteChecksTest {
     void a_source_network_must_be_exported_to_a_router_towards_the_backends(
             String router, String exported, Finding.Level level) {
         BgpStatus status = new BgpStatus(
-                List.of(),
-                List.of(new BgpStatus.Source(Cidr.parse("10.9.0.0/28"), Optional.empty())),
-                List.of(new BgpStatus.Session("router1", router, "established", List.of(exported), "")),
-                Optional.empty());
+                        List.of(),
+                        List.of(new BgpStatus.Session("router1", router, "established", List.of(exported), "")),
+                        Optional.empty())
+                .withSources(List.of(new BgpStatus.Source(Cidr.parse("10.9.0.0/28"), Optional.empty())));
 
         assertThat(checks.examine(status)).extracting(Finding::level).containsExactly(level);
     }

@@ -91,10 +91,10 @@ Table master4:
                 .toList();
         Function<String, List<Outage>> outages = routes -> new BgpStatus(
                         List.of(),
-                        sources,
                         List.of(new Session(
                                 "spine", "10.0.0.254", "established", Bird.ownRoutes(routes, prefixes), "")),
                         Optional.empty())
+                .withSources(sources)
                 .outages();
         String host = "10.9.0.1/32          blackhole [vips_ipv4 10:00:00.000] * (10)\n";
 
