@@ -42,6 +42,8 @@ public final class FakeCommandServices implements CommandServices {
     public Optional<NodeLocation> location = Optional.empty();
     public List<Finding> findings = List.of();
     public final Map<Path, String> written = new HashMap<>();
+    public final List<Network.Held> hostAddresses =
+            new ArrayList<>(List.of(held("eth0", "192.0.2.1", 24), held("eth1", "10.0.0.251", 24)));
     List<String> warnings = List.of();
     public List<String> refusals = List.of();
     List<String> notes = List.of();
@@ -216,7 +218,7 @@ public final class FakeCommandServices implements CommandServices {
 
             @Override
             public List<Held> addresses() {
-                return List.of(held("eth0", "192.0.2.1", 24), held("eth1", "10.0.0.251", 24));
+                return List.copyOf(hostAddresses);
             }
 
             @Override
@@ -226,7 +228,7 @@ public final class FakeCommandServices implements CommandServices {
         };
     }
 
-    private static Network.Held held(String name, String address, int prefix) {
+    public static Network.Held held(String name, String address, int prefix) {
         IpAddress own = IpAddress.parse(address);
         return new Network.Held(name, own, new Cidr(own, prefix));
     }

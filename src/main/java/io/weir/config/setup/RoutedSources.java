@@ -106,7 +106,7 @@ public final class RoutedSources {
         }
         boolean hasFixedSource = request.vips().stream()
                 .anyMatch(vip -> request.sourceNetworks().stream()
-                        .noneMatch(prefix -> prefix.address().family() == vip.family()));
+                        .noneMatch(prefix -> prefix.address().family() == request.backendFamily(vip)));
         if (hasFixedSource
                 && request.mode() == Mode.FULL_NAT
                 && request.peering().isPresent()

@@ -78,6 +78,16 @@ class SetupSourceNetworksTest {
         assertThat(out.toString()).contains("warning: connections will end with the node that opened them");
     }
 
+    @Test
+    void an_ipv6_vip_with_ipv4_backends_needs_only_an_ipv4_source_network() {
+        services.hostAddresses.add(FakeCommandServices.held("eth0", "2001:db8::1", 64));
+        assertThat(setup("--mode full-nat --vip 2001:db8:80::80 --peer 10.0.0.252 -t 10.0.0.1 --bgp 2001:db8::254"
+                        + " --bgp 10.0.0.254 --source-address 10.9.0.1/28"))
+                .as(out::toString)
+                .isZero();
+        assertThat(out.toString()).doesNotContain("connections will end");
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             --source-address 10.9.0.1/28                         | is for BGP
