@@ -16,10 +16,13 @@ class TestHandshakeTest {
     void a_diagnostic_handshake_succeeds_against_protocol_version_1() throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
             server.setSoTimeout(30_000);
-            var result = CompletableFuture.supplyAsync(() -> TestHandshake.to(
-                    new PeerAddress("127.0.0.1", server.getLocalPort()),
-                    IpAddress.parse("0.0.0.0"),
-                    new LinkSecurity(Pair.ONE, false)));
+            // A thread of the common pool may be busy, or may have inherited another test's network namespace.
+            var result = CompletableFuture.supplyAsync(
+                    () -> TestHandshake.to(
+                            new PeerAddress("127.0.0.1", server.getLocalPort()),
+                            IpAddress.parse("0.0.0.0"),
+                            new LinkSecurity(Pair.ONE, false)),
+                    Thread.ofPlatform()::start);
             try (Socket caller = server.accept()) {
                 byte[] identity = new FirstVersion(
                                 Pair.KEY_ONE,
