@@ -24,14 +24,17 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
                 record(opened.connection(), raw, opened.age(), Duration.ZERO, CloseFlags.NONE)
                         .ifPresent(flow -> listener.opened(flow, raw.nanos()));
             case FlowEvent.Closed closed -> {
-                RawEvent.End end = (RawEvent.End) raw.what();
-                boolean isDeleted = end.isDeleted() && raw.protocol() == Protocol.TCP;
+                // With the idle time, a peer can tell an idle reset from a deletion by an operator.
+                Optional<Duration> idleIfDeleted =
+                        raw.what() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP
+                                ? Optional.of(end.idle())
+                                : Optional.empty();
                 record(
                                 closed.connection(),
                                 raw,
                                 closed.duration(),
-                                isDeleted ? end.idle() : Duration.ZERO,
-                                isDeleted ? new CloseFlags(CloseFlags.DELETED) : CloseFlags.NONE)
+                                idleIfDeleted.orElse(Duration.ZERO),
+                                idleIfDeleted.isPresent() ? new CloseFlags(CloseFlags.DELETED) : CloseFlags.NONE)
                         .ifPresent(flow -> listener.closed(flow, raw.nanos()));
             }
         }

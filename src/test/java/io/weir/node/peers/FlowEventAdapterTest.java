@@ -2,6 +2,7 @@ package io.weir.node.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.flow.CloseFlags;
 import io.weir.flow.FlowListener;
 import io.weir.flow.FlowRecord;
 import io.weir.model.Endpoint;
@@ -121,18 +122,29 @@ class FlowEventAdapterTest {
     }
 
     /** Returns a dummy data path event with the given time. The adapter reads only its time and forwarding mode. */
+    @Test
+    void an_idle_reset_is_replicated_as_a_deletion_with_its_idle_time() {
+        Connection connection = to(Optional.of(Endpoint.of("10.0.0.1", 8080)));
+        Duration idle = Duration.ofSeconds(61);
+        adapter.seen(
+                closing(connection),
+                at(
+                        1,
+                        new RawEvent.End(
+                                Duration.ZERO, idle, new Flow.Totals(0, 0, 0, 0), FlowEvent.Ending.TIMEOUT, true)));
+        assertThat(closed).singleElement().satisfies(flow -> {
+            assertThat(flow.closeFlags()).isEqualTo(new CloseFlags(CloseFlags.DELETED));
+            assertThat(flow.idle()).isEqualTo(idle);
+        });
+    }
+
     private static RawEvent at(long nanos) {
+        return at(nanos, new RawEvent.Opening(Optional.empty(), false, Duration.ZERO));
+    }
+
+    private static RawEvent at(long nanos, RawEvent.Change change) {
         Flow.Peer any = new Flow.Peer(IpAddress.parse("192.0.2.1"), 1);
         return new RawEvent(
-                nanos,
-                Protocol.TCP,
-                any,
-                any,
-                0,
-                0,
-                Optional.empty(),
-                new RawEvent.Opening(Optional.empty(), false, Duration.ZERO),
-                Optional.empty(),
-                Optional.empty());
+                nanos, Protocol.TCP, any, any, 0, 0, Optional.empty(), change, Optional.empty(), Optional.empty());
     }
 }
