@@ -123,6 +123,10 @@ final class SourcePortRows {
                             Translated any = withPorts(story, 8);
                             for (int port = 1; port <= 7; port++) {
                                 begin(any.fromPort(port), CLIENT_ISN);
+                                if (port == 3) {
+                                    // The random search may miss the last free ports, and then needs an old flow.
+                                    story.later(3);
+                                }
                             }
                             story.later(3);
                             Translated real = begin(any.of(OTHER_CLIENT), CLIENT_ISN);
