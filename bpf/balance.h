@@ -58,13 +58,11 @@ static __always_inline enum step begin_flow(hook_context *context, struct scratc
 }
 
 /*
- * Runs the pipeline and returns the packet's verdict. At egress only replies are translated. The egress parameter is a
+ * Runs the pipeline from this step, and returns the packet's verdict. At egress only replies are translated. The egress parameter is a
  * compile-time constant, so the egress program contains none of the steps for clients' packets.
  */
-static __always_inline int balance(hook_context *context, struct scratch *scratch, bool egress)
+static __always_inline int balance_from(hook_context *context, struct scratch *scratch, enum step step, bool egress)
 {
-	enum step step = hook_parse(context, scratch, egress);
-
 	if (step == STEP_FIND_CONFIRMED)
 		step = find_flow(context, scratch, egress);
 	if (step == STEP_FIND_CONFIRMED) /* look up again, because another CPU has just confirmed the flow */
@@ -97,6 +95,12 @@ static __always_inline int balance(hook_context *context, struct scratch *scratc
 	if (step == STEP_TRANSLATE)
 		step = hook_translate(context, scratch);
 	return step == STEP_SEND ? hook_send(context, scratch) : hook_divert(context, scratch, step, egress);
+}
+
+/* Runs the whole pipeline. */
+static __always_inline int balance(hook_context *context, struct scratch *scratch, bool egress)
+{
+	return balance_from(context, scratch, hook_parse(context, scratch, egress), egress);
 }
 
 #endif

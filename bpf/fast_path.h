@@ -22,6 +22,15 @@ enum fast_result {
 	FAST_SYN_ACK = -3, /* continue with forward_syn_ack() */
 	FAST_ACK = -4, /* continue with forward_ack() */
 	FAST_TRACE = -5, /* continue with trace_begin() */
+	FAST_DATAGRAM = -6, /* continue with forward_datagram() */
+	FAST_FLOW = -7, /* run the fast path again, because forward_datagram() cannot handle the packet */
+	FAST_OPEN_DATAGRAM = -8, /* continue with balance_from(STEP_OPEN_DATAGRAM) */
+};
+
+/* Results that a further run of the fast path must not return again. */
+enum fast_skip {
+	SKIP_TRACE = 1,
+	SKIP_DATAGRAM = 2,
 };
 
 /* The result of a fast-path lookup: the record of an established flow that has no flags set. */
@@ -205,13 +214,16 @@ static __always_inline int forward_full_nat(hook_context *context, const struct 
 }
 
 static __always_inline int forward_established(hook_context *context, const struct packet *packet,
-					       enum direction direction, bool may_be_partial,
+					       enum direction direction, bool may_be_partial, __u32 skip,
 					       const struct settings *settings)
 {
 	struct established found;
 
 	if (may_be_partial && has_partial_checksum(context, packet))
 		return XDP_PASS;
+	if (direction == DIRECTION_FORWARD && is_udp(packet) && !(skip & SKIP_DATAGRAM) &&
+	    settings->datagram_ports & datagram_port_bit(packet->key.destination_port))
+		return FAST_DATAGRAM;
 	if (packet->tcp_flags & TCP_SYN_FIN_RST)
 		return classify_handshake(packet, direction);
 	if (direction == DIRECTION_REPLY && may_be_for_source(settings, &packet->key) &&
@@ -230,7 +242,7 @@ static __always_inline int forward_established(hook_context *context, const stru
  * Runs the fast path, and returns a verdict or an enum fast_result. Returns XDP_PASS at once if XDP cannot handle the
  * packet or the packet is not for Weir. The packet then continues to the TC hook.
  */
-static __always_inline int fast_path(hook_context *context, enum family family, bool may_be_partial,
+static __always_inline int fast_path(hook_context *context, enum family family, bool may_be_partial, __u32 skip,
 				     const struct settings *settings)
 {
 	struct packet packet = { .interface = context->ingress_ifindex };
@@ -238,9 +250,9 @@ static __always_inline int fast_path(hook_context *context, enum family family, 
 	if (!parse_plain_family(context, &packet, family))
 		return XDP_PASS;
 	if (may_be_request(settings, &packet.key))
-		return forward_established(context, &packet, DIRECTION_FORWARD, may_be_partial, settings);
+		return forward_established(context, &packet, DIRECTION_FORWARD, may_be_partial, skip, settings);
 	if (from_target_port(&packet.key))
-		return forward_established(context, &packet, DIRECTION_REPLY, may_be_partial, settings);
+		return forward_established(context, &packet, DIRECTION_REPLY, may_be_partial, skip, settings);
 	return XDP_PASS;
 }
 

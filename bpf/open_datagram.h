@@ -69,6 +69,8 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	if (!scratch || !settings)
 		return STEP_DEFER;
 	entry = &scratch->entry;
+	if (!(settings->datagram_ports & datagram_port_bit(entry->flow.vip_port)))
+		((struct settings *)settings)->datagram_ports |= datagram_port_bit(entry->flow.vip_port);
 	reason = assign_target(scratch, settings) ?: flow_begin(context, scratch, settings);
 	if (reason)
 		return refuse(scratch, reason);

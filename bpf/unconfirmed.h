@@ -302,6 +302,14 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	return mode_reply_confirms(context, packet, entry, settings) ? STEP_CONFIRM : STEP_TRANSLATE;
 }
 
+/* Calls mode_close() for scratch->entry. It is not inlined, because all call chains share the frame of balance(). */
+__noinline int close_unconfirmed(hook_context *context, struct scratch *scratch, struct closing *closing)
+{
+	if (scratch && closing)
+		*closing = mode_close(context, &scratch->packet, &scratch->entry.flow, scratch->rewrite.direction);
+	return 0;
+}
+
 /* Confirms the flow in scratch->entry. If the packet is a FIN or an RST, the flow's state reflects that too. */
 static __always_inline enum step confirm_flow(hook_context *context, struct scratch *scratch)
 {
@@ -310,9 +318,9 @@ static __always_inline enum step confirm_flow(hook_context *context, struct scra
 	enum confirm_result result;
 
 	if (scratch->packet.tcp_flags & (TCP_FIN | TCP_RST)) {
-		struct closing closing =
-			mode_close(context, &scratch->packet, &entry->flow, scratch->rewrite.direction);
+		struct closing closing = {};
 
+		close_unconfirmed(context, scratch, &closing);
 		word = flow_next(word, closing.event, closing.flags);
 	} else if (is_closed_unseen(&entry->flow, word)) { /* the DSR client has already sent its FIN */
 		word = flow_next(word, ON_FLAGS, BOTH_FINS);

@@ -2,6 +2,7 @@
 /* The XDP programs. Each interface runs one of them, depending on the interface's type and XDP mode. */
 #define HOOK_XDP
 #include "balance.h"
+#include "fast_datagram.h"
 #include "fast_handshake.h"
 #include "fast_path.h"
 #include "hook/xdp.h"
@@ -14,7 +15,7 @@ static __always_inline bool is_standby(__u32 interface, const struct settings *s
 }
 
 /* Runs the fast path. It is not inlined, so that its stack frame does not add to that of the slow path, balance(). */
-__noinline int try_fast_path(struct xdp_md *context, bool may_be_partial, bool is_traced)
+__noinline int try_fast_path(struct xdp_md *context, bool may_be_partial, __u32 skip)
 {
 	const struct settings *settings = settings_find();
 	const struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet));
@@ -22,16 +23,16 @@ __noinline int try_fast_path(struct xdp_md *context, bool may_be_partial, bool i
 	if (!settings || !ethernet || !is_for_this_host(ethernet, context->ingress_ifindex, settings) ||
 	    is_standby(context->ingress_ifindex, settings))
 		return XDP_PASS;
-	if (settings->trace_until && !is_traced)
+	if (settings->trace_until && !(skip & SKIP_TRACE))
 		return FAST_TRACE;
 	if (ethertype(ethernet) == bpf_htons(ETH_P_IP))
-		return fast_path(context, FAMILY_V4, may_be_partial, settings);
-	return fast_path(context, FAMILY_V6, may_be_partial, settings);
+		return fast_path(context, FAMILY_V4, may_be_partial, skip, settings);
+	return fast_path(context, FAMILY_V6, may_be_partial, skip, settings);
 }
 
 static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 {
-	int verdict = try_fast_path(context, may_be_partial, false);
+	int verdict = try_fast_path(context, may_be_partial, 0);
 	struct scratch *scratch;
 	bool is_traced = false;
 
@@ -42,16 +43,23 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 		return XDP_PASS;
 	if (verdict == FAST_TRACE) { /* tracing is on: start a trace, then run the fast path again */
 		is_traced = trace_begin(context, scratch, TRACE_XDP);
-		verdict = try_fast_path(context, may_be_partial, true);
+		verdict = try_fast_path(context, may_be_partial, SKIP_TRACE);
 	}
+	if (verdict == FAST_DATAGRAM)
+		verdict = forward_datagram(context, scratch);
+	if (verdict == FAST_FLOW)
+		verdict = try_fast_path(context, may_be_partial, SKIP_TRACE | SKIP_DATAGRAM);
 	if (verdict == FAST_SYN)
 		verdict = forward_syn(context, &scratch->entry, &scratch->choice);
 	else if (verdict == FAST_SYN_ACK)
 		verdict = forward_syn_ack(context, &scratch->entry);
 	else if (verdict == FAST_ACK)
 		verdict = forward_ack(context, &scratch->entry);
-	if (verdict == SLOW_PATH)
-		verdict = balance(context, scratch, false);
+	if (verdict == SLOW_PATH || verdict == FAST_OPEN_DATAGRAM) {
+		enum step step = verdict == SLOW_PATH ? hook_parse(context, scratch, false) : STEP_OPEN_DATAGRAM;
+
+		verdict = balance_from(context, scratch, step, false);
+	}
 	if (is_traced && verdict != XDP_PASS) /* passed packets are traced at TC */
 		trace_end(context, scratch, verdict == XDP_DROP ? TRACE_DROPPED : TRACE_SENT);
 	return verdict;

@@ -144,8 +144,13 @@ struct settings {
 	__u32 tcp_retention; /* an idle flow is kept at least this long, while the table has spare capacity */
 	__u32 udp_retention;
 	__u64 local_macs[LOCAL_MAC_SLOTS]; /* caches one MAC per interface from the map "local_macs"; the array index is the interface index modulo 16 */
+	/*
+	 * A hint for the fast path. Bit n is set if a :per-datagram listener has had a datagram for a port with
+	 * port % 64 == n. The data path sets the bits itself. A stale bit costs only a lookup of the listener.
+	 */
+	__u64 datagram_ports;
 };
-WEIR_ASSERT_SIZE(struct settings, 296);
+WEIR_ASSERT_SIZE(struct settings, 304);
 
 /*
  * The state of the queue in which IP fragments wait for their datagram's first fragment. The queue is a veth pair, see

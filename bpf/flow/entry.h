@@ -20,6 +20,12 @@ static __always_inline void entry_locate(struct flow_entry *entry, const struct 
 	entry->states = ANY_STATE;
 }
 
+/* Returns the salt of flow_home() for a flow in FLOW_PER_DATAGRAM. "address" is the target's address_word(). */
+static __always_inline __u64 target_salt(const struct settings *settings, __be32 address, __be16 port)
+{
+	return hash_mix(settings->table_key, (__u64)address << 16 | port);
+}
+
 /*
  * Like entry_locate(), but for a flow in FLOW_PER_DATAGRAM. One client port has such a flow for each target, so the
  * target is hashed too. Otherwise a large pool would overfill the client's bucket.
@@ -30,8 +36,9 @@ __noinline int entry_locate_by_target(struct flow_entry *entry)
 
 	if (!entry || !settings)
 		return 0;
-	entry->home = flow_home(settings, hash_mix(settings->table_key, (__u64)entry->flow.address << 16 | entry->flow.port),
-				entry->flow.family, entry->addresses.client, entry->flow.client_port, entry->flow.protocol);
+	entry->home =
+		flow_home(settings, target_salt(settings, entry->flow.address, entry->flow.port), entry->flow.family,
+			  entry->addresses.client, entry->flow.client_port, entry->flow.protocol);
 	entry->id = NO_FLOW;
 	entry->states = ANY_STATE;
 	return 0;

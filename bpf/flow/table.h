@@ -31,7 +31,7 @@
 
 /*
  * Hashes a client's address and port to a bucket, a tag and a preferred position ("way") in the bucket. The Java class
- * FlowBuckets computes the same bucket. "salt" is 0, except in entry_locate_by_target().
+ * FlowBuckets computes the same bucket. "salt" is 0, except for flows in FLOW_PER_DATAGRAM.
  */
 static __always_inline struct flow_home flow_home(const struct settings *settings, __u64 salt, __u8 family,
 						  const __be32 *client, __be16 port, __u8 protocol)

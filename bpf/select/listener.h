@@ -66,6 +66,12 @@ static __always_inline bool may_be_in_range(__be16 port)
 	return settings && settings->ranges >> (bpf_ntohs(port) >> 10) & 1;
 }
 
+/* Returns a port's bit in settings.datagram_ports. */
+static __always_inline __u64 datagram_port_bit(__be16 port)
+{
+	return 1ULL << bpf_ntohs(port) % 64;
+}
+
 static __always_inline bool has_retiring_links(void)
 {
 	const struct settings *settings = settings_find();

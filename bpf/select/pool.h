@@ -104,14 +104,18 @@ static __always_inline int least_loaded(const struct choice *choice, __u32 prefe
  * the slot is random unless round robin applies. The fragments of one datagram must reach the same target, so their
  * slot depends on the IP identification.
  */
-static __always_inline int datagram_target(const struct packet *packet, const __u64 *turn, struct choice *choice)
+static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
+					   struct choice *choice)
 {
+	const __u64 *turn = service->flags & SERVICE_ROUND_ROBIN && !choice->is_by_client && !is_fragment(packet) ?
+				    round_robin_counter(packet, service, choice) :
+				    NULL;
 	__u32 random = is_fragment(packet) ?
 			       hash_mix(choice->slot, packet->identification) * 0x94d049bb133111ebULL >> 32 :
 			       bpf_get_prandom_u32();
 
-	choice->has_turn = turn && !is_fragment(packet);
-	if (turn && choice->has_turn)
+	choice->has_turn = turn != NULL;
+	if (turn)
 		choice->slot = READ_ONCE(*turn) % choice->slice.size;
 	else if (!choice->is_by_client)
 		choice->slot = random * (__u64)choice->slice.size >> 32;
@@ -140,13 +144,13 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	if (index >= 0)
 		return is_target_full(index, settings) ? -REASON_TARGET_FULL : index;
 
+	if (service->flags & SERVICE_PER_DATAGRAM) {
+		index = datagram_target(packet, service, choice);
+		return index < 0 ? -REASON_NO_TARGET : index;
+	}
 	turn = service->flags & SERVICE_ROUND_ROBIN && !choice->is_by_client ?
 		       round_robin_counter(packet, service, choice) :
 		       NULL;
-	if (service->flags & SERVICE_PER_DATAGRAM) {
-		index = datagram_target(packet, turn, choice);
-		return index < 0 ? -REASON_NO_TARGET : index;
-	}
 	if (turn) {
 		choice->slot = READ_ONCE(*turn) % choice->slice.size;
 		choice->has_turn = true;

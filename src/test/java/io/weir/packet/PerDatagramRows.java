@@ -344,6 +344,23 @@ final class PerDatagramRows {
                     socket.reaches(TARGET, OTHER_TARGET);
                     socket.isAnsweredBy(TARGET, OTHER_TARGET);
                 }),
+                row(Mode.NAT, "an existing flow also ends when its datagrams take the fast path", socket -> {
+                            Story story = socket.story();
+                            story.exchange();
+                            socket.uses(TURNS, OTHER_TARGET);
+                            // The first datagram of any socket turns the fast path on for the listener's port.
+                            assertThat(socket.sends(PoolRows.from(story, 1, socket.datagram())))
+                                    .isEqualTo(OTHER_TARGET);
+                            socket.reaches(OTHER_TARGET);
+                            story.later(1.1);
+                            story.client(socket.datagram())
+                                    .ending(TARGET)
+                                    .sent(socket.forwarded(socket.datagram(), OTHER_TARGET));
+                            socket.isAnsweredBy(OTHER_TARGET);
+                            assertThat(story.path().tables().count(State.PER_DATAGRAM))
+                                    .isEqualTo(2);
+                        })
+                        .at(Hook.XDP),
                 row(Mode.NAT, "with the key off again, a socket keeps one target, and late answers return", socket -> {
                     socket.uses(TURNS, OTHER_TARGET, TARGET);
                     socket.reaches(OTHER_TARGET, TARGET);

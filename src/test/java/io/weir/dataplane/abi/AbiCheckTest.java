@@ -218,6 +218,6 @@ class AbiCheckTest {
      */
     @Test
     void abi_hash_is_unchanged() {
-        assertThat(AbiCheck.hash()).isEqualTo("aa361aee72ad");
+        assertThat(AbiCheck.hash()).isEqualTo("b3bde8c5ab29");
     }
 }

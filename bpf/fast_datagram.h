@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * The XDP fast path for the datagrams of a :per-datagram listener; see open_datagram.h. Such a datagram has no
+ * confirmed flow, so this path saves the cache misses of looking for one.
+ *
+ * A socket may still have a confirmed flow from before the listener got :per-datagram. In full NAT and direct server
+ * return, that flow gets no more packets and times out. In NAT the answers keep it alive, so the slow path must end it.
+ */
+#ifndef WEIR_FAST_DATAGRAM_H
+#define WEIR_FAST_DATAGRAM_H
+
+#include "fast_handshake.h"
+
+/* How often a socket's datagrams to one target take the slow path, which renews their record and ends an old flow. */
+#define RENEWALS_A_SECOND 4
+
+/* Inserts the record of a NAT datagram, or finds it. Returns false if the datagram needs the slow path. */
+static __always_inline bool has_datagram_record(struct flow_entry *entry, const struct settings *settings)
+{
+	const __u32 target = entry->flow.target;
+
+	if (record_insert_first(entry))
+		return true;
+	return record_peek(entry, DIRECTION_FORWARD, PER_DATAGRAM) && entry->flow.target == target &&
+	       mode_has_plain_handshake(&entry->flow) &&
+	       elapsed(entry->flow.seen, jiffies()) < settings->hz / RENEWALS_A_SECOND;
+}
+
+/* Returns the index of a datagram's target, or -1 if the slow path must decide. */
+static __always_inline int select_datagram_target(struct scratch *scratch, const struct service *service,
+						  const struct settings *settings)
+{
+	const struct packet *packet = &scratch->packet;
+	struct choice *choice = &scratch->choice;
+
+	if ((service->flags & SERVICE_ACCESS && is_denied(&scratch->packet, (struct service *)service)) ||
+	    select_slot(packet, service, settings, choice))
+		return -1;
+	return datagram_target(packet, service, choice);
+}
+
+static __always_inline void entry_from_datagram(struct flow_entry *entry, const struct packet *packet)
+{
+	entry_set_client(entry, packet->family, IPPROTO_UDP, packet->key.source, packet->key.source_port);
+	entry_set_vip(entry, packet->key.destination, packet->key.destination_port);
+}
+
+/* Prefetches the bucket of a datagram's record, so that the cache miss overlaps the work of building the record. */
+static __always_inline void prefetch_datagram_record(struct flow_entry *entry, const struct packet *packet,
+						     const struct target *target, const struct settings *settings)
+{
+	const __u64 salt =
+		target_salt(settings, address_word(target->address), target->port ?: packet->key.destination_port);
+	const struct flow_bucket *bucket;
+
+	entry->home =
+		flow_home(settings, salt, packet->family, packet->key.source, packet->key.source_port, IPPROTO_UDP);
+	entry->id = NO_FLOW;
+	entry->states = ANY_STATE;
+	bucket = bucket_find(entry->home.bucket);
+	if (bucket)
+		bucket_prefetch(bucket, entry->home.way, packet->family);
+}
+
+/* Forwards the datagram in scratch->packet in NAT or direct server return. Returns a verdict or SLOW_PATH. */
+static __always_inline int send_datagram(hook_context *context, struct scratch *scratch, const struct service *service,
+					 const struct settings *settings)
+{
+	const int index = select_datagram_target(scratch, service, settings);
+	const struct target *target = target_at(index);
+	const struct packet *packet = &scratch->packet;
+	struct flow_entry *entry = &scratch->entry;
+	struct target_counters *counters;
+
+	if (!mode_reaches(service->flags, target, packet->family))
+		return SLOW_PATH;
+	if (mode_is_plain_listener(service))
+		prefetch_datagram_record(entry, packet, target, settings);
+	counters = reachable_target(packet, index, settings);
+	if (!counters || !mode_can_answer(0, target, packet->key.source) || is_multicast(context, packet) ||
+	    bypasses_listener(context, &scratch->packet, service))
+		return SLOW_PATH;
+	entry_from_datagram(entry, packet);
+	entry_assign(entry, index, target);
+	entry_begin(context, packet, entry, service, settings);
+	mode_choose_fast(context, packet, &entry->flow, service, target);
+	if (packet->bytes + tunnel_overhead(tunnel_of(&entry->flow)) > counters->hop.mtu ||
+	    (!mode_keeps_addresses(entry->flow.mode) && !has_datagram_record(entry, settings)))
+		return SLOW_PATH;
+	if (scratch->choice.has_turn)
+		pool_commit(&scratch->packet, (struct service *)service, &scratch->choice, index);
+	if (mode_keeps_addresses(entry->flow.mode))
+		return send_unchanged(context, packet, entry, counters);
+	return send_request(context, packet, entry, counters);
+}
+
+/* Returns a verdict or an enum fast_result. */
+__noinline int forward_datagram(hook_context *context, struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	const struct service *service;
+
+	if (!scratch || !settings || !parse_handshake(context, &scratch->packet, DIRECTION_FORWARD, settings))
+		return FAST_FLOW;
+	service = listener_find(&scratch->packet);
+	if (!service || !(service->flags & SERVICE_PER_DATAGRAM))
+		return FAST_FLOW;
+	if (mode_has_fast_syn(service))
+		return send_datagram(context, scratch, service, settings);
+	/* With :hairpin, some clients get NAT, and so may have an old flow that must be ended. */
+	if (!(service->flags & SERVICE_FULL_NAT) || is_multicast(context, &scratch->packet))
+		return FAST_FLOW;
+	entry_from_datagram(&scratch->entry, &scratch->packet);
+	scratch->service = *service;
+	scratch->id = NO_FLOW;
+	return FAST_OPEN_DATAGRAM;
+}
+
+#endif
