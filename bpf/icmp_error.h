@@ -107,9 +107,10 @@ __noinline bool quote_select_target(hook_context *context, struct scratch *scrat
 	service = listener_find(&scratch->packet);
 	if (service && (mode_needs_no_record(service) || service->flags & SERVICE_PER_DATAGRAM)) {
 		scratch->service = *service;
-		is_found = !assign_target(scratch, settings) &&
-			   (mode_needs_no_record(service) ? !mode_choose(context, scratch) :
-							    record_read_per_datagram(&scratch->entry, DIRECTION_FORWARD));
+		is_found =
+			!assign_target(scratch, settings) &&
+			(mode_needs_no_record(service) ? !mode_choose(context, scratch) :
+							 record_read_per_datagram(&scratch->entry, DIRECTION_FORWARD));
 		mode_rewrite_entry(scratch, DIRECTION_FORWARD);
 	}
 	scratch->packet.key = error;

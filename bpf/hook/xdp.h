@@ -98,7 +98,8 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 						   __u32 extension_bytes)
 {
 	(void)extension_bytes;
-	return !bpf_xdp_adjust_head(context, packet->family == FAMILY_V6 ? IP_HEADER_DIFFERENCE : -IP_HEADER_DIFFERENCE);
+	return !bpf_xdp_adjust_head(context,
+				    packet->family == FAMILY_V6 ? IP_HEADER_DIFFERENCE : -IP_HEADER_DIFFERENCE);
 }
 
 __noinline enum step xdp_translate(hook_context *context, struct scratch *scratch)

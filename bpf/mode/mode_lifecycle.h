@@ -40,7 +40,8 @@ static __always_inline bool mode_has_fast_syn(const struct service *service)
 /* Whether a listener with these flags can reach a target. Only tunnels and :cross-family reach the other family. */
 static __always_inline bool mode_reaches(__u32 flags, const struct target *target, __u8 family)
 {
-	return target && (target->family == family || (flags & (SERVICE_TUNNEL | SERVICE_CROSS_FAMILY) && target->family));
+	return target &&
+	       (target->family == family || (flags & (SERVICE_TUNNEL | SERVICE_CROSS_FAMILY) && target->family));
 }
 
 /* Whether a target's replies can reach this client. "flags" are the listener's flags. */

@@ -174,7 +174,8 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
  */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {
-	return !to_target || (rewrite->mode & (MODE_FULL_NAT | MODE_CROSS_FAMILY)) != MODE_FULL_NAT || mtu >= SHARED_MTU_MIN;
+	return !to_target || (rewrite->mode & (MODE_FULL_NAT | MODE_CROSS_FAMILY)) != MODE_FULL_NAT ||
+	       mtu >= SHARED_MTU_MIN;
 }
 
 /*

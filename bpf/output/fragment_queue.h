@@ -106,8 +106,10 @@ static __always_inline int queue_poll(hook_context *context, struct scratch *scr
 
 	if (!queue || !settings)
 		return TC_ACT_SHOT;
-	must_wait = is_later_fragment ? fragment_load_ports(&scratch->packet) != REASON_NONE : segment_must_wait(scratch);
-	if (must_wait && waited <= settings->hz / (is_later_fragment ? FRAGMENT_TIMEOUT_DIVISOR : SEGMENT_TIMEOUT_DIVISOR)) {
+	must_wait =
+		is_later_fragment ? fragment_load_ports(&scratch->packet) != REASON_NONE : segment_must_wait(scratch);
+	if (must_wait &&
+	    waited <= settings->hz / (is_later_fragment ? FRAGMENT_TIMEOUT_DIVISOR : SEGMENT_TIMEOUT_DIVISOR)) {
 		queue->seen = now;
 		return bpf_redirect(queue->interface, 0);
 	}

@@ -115,8 +115,8 @@ static __always_inline int deliver_locally(hook_context *context, struct packet 
  */
 static __always_inline bool may_be_refragmented(hook_context *context, const struct packet *packet, __u32 mtu)
 {
-	return is_fragment(packet) &&
-	       !(packet->flags & PACKET_DONT_FRAGMENT) && mtu && mtu < interface_mtu(context, packet->interface);
+	return is_fragment(packet) && !(packet->flags & PACKET_DONT_FRAGMENT) && mtu &&
+	       mtu < interface_mtu(context, packet->interface);
 }
 
 /*

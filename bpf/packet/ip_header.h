@@ -37,7 +37,8 @@ static __always_inline bool ipv4_write(hook_context *context, const struct ip_fi
 	__be32 *words = packet_at(context, ETH_HLEN, sizeof(struct iphdr));
 	__be32 first = bpf_htonl(0x45 << 24 | fields->traffic_class << 16 |
 				 (__u16)(fields->payload_length + sizeof(struct iphdr)));
-	__be32 second = fields->may_fragment ? fields->identification | (__u32)fields->fragment << 16 : (__u32)IPV4_DONT_FRAGMENT << 16;
+	__be32 second = fields->may_fragment ? fields->identification | (__u32)fields->fragment << 16 :
+					       (__u32)IPV4_DONT_FRAGMENT << 16;
 	__be32 third = fields->ttl | fields->protocol << 8;
 
 	if (!words)
