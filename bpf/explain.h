@@ -76,7 +76,8 @@ static __always_inline enum choice_by choice_of(struct scratch *scratch)
 		return BY_STORED;
 	if (scratch->choice.is_by_client)
 		return BY_CLIENT;
-	if (scratch->service.flags & SERVICE_PER_DATAGRAM && !scratch->choice.has_turn)
+	if (scratch->service.flags & SERVICE_PER_DATAGRAM &&
+	    !(scratch->choice.has_turn && scratch->service.flags & SERVICE_ROUND_ROBIN))
 		return BY_DATAGRAM;
 	return scratch->service.flags & SERVICE_LEAST ? BY_LOAD : scratch->choice.has_turn ? BY_TURN : BY_HASH;
 }

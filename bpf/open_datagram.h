@@ -72,8 +72,12 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	if (!(settings->datagram_ports & datagram_port_bit(entry->flow.vip_port)))
 		((struct settings *)settings)->datagram_ports |= datagram_port_bit(entry->flow.vip_port);
 	reason = assign_target(scratch, settings) ?: flow_begin(context, scratch, settings);
-	if (reason)
+	if (reason) {
+		/* Move on from a target that cannot be used, because all later datagrams would select it too. */
+		if (reason != REASON_DENIED)
+			pool_commit(&scratch->packet, &scratch->service, &scratch->choice, 0);
 		return refuse(scratch, reason);
+	}
 	needs_record = !mode_keeps_addresses(entry->flow.mode) && !find_datagram_record(scratch);
 	if (!route_request(context, scratch, settings))
 		return STEP_DEFER;

@@ -19,6 +19,8 @@
 #include "select/persistence.h"
 
 #define LEAST_SAMPLE 64 /* in a larger group, least connections compares only this many targets */
+/* Multiplying by 2^64 / phi spreads consecutive numbers evenly (Fibonacci hashing). */
+#define GOLDEN_RATIO 0x9e3779b97f4a7c15ULL
 
 /* Whether a listener's targets must be chosen by pool_select(), and not by the hash alone. */
 static __always_inline bool is_pooled(const struct service *service, const struct settings *settings)
@@ -101,24 +103,23 @@ static __always_inline int least_loaded(const struct choice *choice, __u32 prefe
 
 /*
  * Returns the target of a datagram for a :per-datagram listener, or -1. A socket's datagrams all have the same hash, so
- * the slot is random unless round robin applies. The fragments of one datagram must reach the same target, so their
- * slot depends on the IP identification.
+ * the round robin counter decides: directly for round robin, and scattered over the table for the other algorithms. A
+ * random number would be drawn again when a datagram moves to the slow path or to TC, so the targets that need those
+ * paths would lose their share. The fragments of one datagram must reach the same target, so their slot depends on the
+ * IP identification.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice)
 {
-	const __u64 *turn = service->flags & SERVICE_ROUND_ROBIN && !choice->is_by_client && !is_fragment(packet) ?
-				    round_robin_counter(packet, service, choice) :
-				    NULL;
-	__u32 random = is_fragment(packet) ?
-			       hash_mix(choice->slot, packet->identification) * 0x94d049bb133111ebULL >> 32 :
-			       bpf_get_prandom_u32();
+	const __u64 *turn =
+		!choice->is_by_client && !is_fragment(packet) ? round_robin_counter(packet, service, choice) : NULL;
+	const __u64 number = turn ? READ_ONCE(*turn) : hash_mix(choice->slot, packet->identification);
 
 	choice->has_turn = turn != NULL;
-	if (turn)
-		choice->slot = READ_ONCE(*turn) % choice->slice.size;
+	if (turn && service->flags & SERVICE_ROUND_ROBIN)
+		choice->slot = number % choice->slice.size;
 	else if (!choice->is_by_client)
-		choice->slot = random * (__u64)choice->slice.size >> 32;
+		choice->slot = (number * GOLDEN_RATIO >> 32) * choice->slice.size >> 32;
 	return slot_target(choice->slice.offset + choice->slot);
 }
 

@@ -164,6 +164,19 @@ final class PerDatagramRows {
                     assertThat(Collections.frequency(reached, OTHER_TARGET)).isBetween(39, 161);
                     socket.hasRecords(2);
                 }),
+                row(mode, "a light target keeps its share although its datagrams need the slow path", socket -> {
+                    Role[] slots = new Role[10];
+                    Arrays.fill(slots, TARGET);
+                    slots[3] = OTHER_TARGET;
+                    socket.uses(RANDOM, slots);
+                    List<Role> reached = new ArrayList<>();
+                    for (int i = 0; i < 300; i++) {
+                        reached.add(socket.sends(socket.datagram()));
+                        // The light target's record is then always due for renewal, and the other target's rarely.
+                        socket.story().later(0.04);
+                    }
+                    assertThat(Collections.frequency(reached, OTHER_TARGET)).isBetween(27, 33);
+                }),
                 row(mode, "all fragments of a datagram reach one target, and do not advance round robin", socket -> {
                     socket.uses(TURNS, TARGET, OTHER_TARGET);
                     List<Role> reached = new ArrayList<>();
