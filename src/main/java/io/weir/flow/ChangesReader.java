@@ -69,7 +69,9 @@ final class ChangesReader {
                         millis(frame),
                         millis(frame),
                         (bits & ChangesWriter.SPLICED) == 0 ? Optional.empty() : Optional.of(splice(frame, listener)),
-                        (bits & ChangesWriter.TRANSLATED) == 0 ? Optional.empty() : Optional.of(source(frame, target.address())),
+                        (bits & ChangesWriter.TRANSLATED) == 0
+                                ? Optional.empty()
+                                : Optional.of(source(frame, target.address())),
                         directReturn(frame, bits),
                         (bits & ChangesWriter.CLOSE_FLAGS) == 0 ? CloseFlags.NONE : closeFlags(frame, listener)));
     }

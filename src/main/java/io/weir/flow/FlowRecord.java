@@ -98,7 +98,8 @@ public record FlowRecord(
 
     /** Whether NAT translates the flow between IPv4 and IPv6. */
     public boolean crossesFamilies() {
-        return source.isPresent() && target.address().family() != client.address().family();
+        return source.isPresent()
+                && target.address().family() != client.address().family();
     }
 
     FlowKind kind() {

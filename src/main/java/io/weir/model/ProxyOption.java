@@ -42,7 +42,8 @@ public final class ProxyOption<T> {
      * In {@link Mode#FULL_NAT}, whether a client whose address family has no target goes to the targets of the other
      * family. If empty, {@link Proxy#crossesFamilies} decides.
      */
-    public static final ProxyOption<Optional<Boolean>> CROSS_FAMILY = new ProxyOption<>("crossFamily", Optional.empty());
+    public static final ProxyOption<Optional<Boolean>> CROSS_FAMILY =
+            new ProxyOption<>("crossFamily", Optional.empty());
 
     /** Whether each UDP datagram selects its own target. It has no effect with {@link #STORED_PERSISTENCE}. */
     public static final ProxyOption<Boolean> PER_DATAGRAM = new ProxyOption<>("perDatagram", false);

@@ -81,8 +81,7 @@ final class DatagramClient implements Runnable {
     private boolean sendsLargeDatagrams() {
         Service service = flow.plan.service();
         boolean hasTunnel = service.has(Feature.IPIP) || service.has(Feature.GUE);
-        return service.has(Feature.LARGE_DATAGRAMS)
-                && (flow.plan.family() == Address.Family.V4 || !hasTunnel);
+        return service.has(Feature.LARGE_DATAGRAMS) && (flow.plan.family() == Address.Family.V4 || !hasTunnel);
     }
 
     /** Returns the number of the server that answers. */

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.keys;
 
-import io.weir.model.OnIdle;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Structure;
 import io.weir.model.ControlPlane.Algorithm;
 import io.weir.model.Group;
+import io.weir.model.OnIdle;
 import io.weir.model.OnUnhealthy;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;

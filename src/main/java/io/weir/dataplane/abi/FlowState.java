@@ -32,7 +32,15 @@ public enum FlowState {
     /** Whether the flow may be evicted. True for half-open flows, and for flows set up in a full table (GUEST). */
     public boolean isHalfOpen() {
         return switch (this) {
-            case SYN_SENT, SYN_RECEIVED, PICKED_UP, UDP_NEW, UDP_ANSWERED, PICKED_UP_FIN, GUEST, GUEST_CLOSING, PER_DATAGRAM -> true;
+            case SYN_SENT,
+                    SYN_RECEIVED,
+                    PICKED_UP,
+                    UDP_NEW,
+                    UDP_ANSWERED,
+                    PICKED_UP_FIN,
+                    GUEST,
+                    GUEST_CLOSING,
+                    PER_DATAGRAM -> true;
             case NONE, ESTABLISHED, CLOSING, REPLACED, SHADOWED, SILENT -> false;
         };
     }

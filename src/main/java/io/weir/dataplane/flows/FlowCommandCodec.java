@@ -75,7 +75,8 @@ public final class FlowCommandCodec {
         if (flow.source().isPresent()) {
             Flow.Peer source = flow.source().get().peer();
             boolean isVip = source.address().equals(flow.vip().address());
-            FlowOrder.MODE.set(command, FlowAbi.MODE_FULL_NAT | (flow.crossesFamilies() ? FlowAbi.MODE_CROSS_FAMILY : 0));
+            FlowOrder.MODE.set(
+                    command, FlowAbi.MODE_FULL_NAT | (flow.crossesFamilies() ? FlowAbi.MODE_CROSS_FAMILY : 0));
             FlowOrder.SOURCE.set(command, isVip ? FlowAbi.SOURCE_VIP : sources.number(source.address()));
             FlowOrder.SOURCE_PORT.set(command, source.port());
         }

@@ -101,7 +101,12 @@ public final class KernelInspection implements Inspection, AutoCloseable {
                         : slots(
                                 DiagnosisAbi.Question.GROUP_OFFSET.getInt(answer),
                                 DiagnosisAbi.Question.GROUP_SIZE.getInt(answer)),
-                Optional.of(ends.peer(DiagnosisAbi.Question.SOURCE, DiagnosisAbi.Question.SOURCE_PORT, ends.target().map(target -> target.address().family()).orElse(ends.family())))
+                Optional.of(ends.peer(
+                                DiagnosisAbi.Question.SOURCE,
+                                DiagnosisAbi.Question.SOURCE_PORT,
+                                ends.target()
+                                        .map(target -> target.address().family())
+                                        .orElse(ends.family())))
                         .filter(source -> !source.address().isUnspecified()),
                 Optional.of(egressInterface)
                         .filter(index -> index != 0)

@@ -64,6 +64,6 @@ final class ProxyTable {
                 PoolAbi.ProxyOptions.PERSISTENCE_TIMEOUT_SEC.get(struct),
                 (int) PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.get(struct, 0),
                 (int) PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.get(struct, 1),
- PoolAbi.ProxyOptions.RESETS_IDLE.get(struct) != 0);
+                PoolAbi.ProxyOptions.RESETS_IDLE.get(struct) != 0);
     }
 }

@@ -109,7 +109,8 @@ final class ServiceTable {
     Set<Integer> sourceNumbers() {
         Set<Integer> numbers = new HashSet<>();
         List.of(services, ranges)
-                .forEach(map -> map.forEach((_, value) -> IntStream.concat(sourceNumbers(value), vipNumbers(value)).forEach(numbers::add)));
+                .forEach(map -> map.forEach((_, value) -> IntStream.concat(sourceNumbers(value), vipNumbers(value))
+                        .forEach(numbers::add)));
         return numbers;
     }
 
@@ -120,7 +121,9 @@ final class ServiceTable {
     }
 
     private static IntStream vipNumbers(MemorySegment value) {
-        return IntStream.range(0, Service.VIPS.count()).map(i -> (int) Service.VIPS.get(value, i)).filter(number -> number != 0);
+        return IntStream.range(0, Service.VIPS.count())
+                .map(i -> (int) Service.VIPS.get(value, i))
+                .filter(number -> number != 0);
     }
 
     private static Image.Service service(MemorySegment value, IntFunction<IpAddress> addressOf) {

@@ -1,10 +1,10 @@
 package io.weir.engine.image;
 
-import io.weir.model.OnIdle;
 import io.weir.model.ControlPlane.Algorithm;
 import io.weir.model.DirectReturn;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
+import io.weir.model.OnIdle;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
@@ -114,7 +114,7 @@ public record ServiceOptions(
                             stored.timeout().toSeconds(),
                             stored.prefixV4(),
                             stored.prefixV6(),
- resetsIdle))
+                            resetsIdle))
                     .orElse(new ProxyOptions(established, udp, 0, 0, 0, 0, resetsIdle));
         }
     }
@@ -138,7 +138,9 @@ public record ServiceOptions(
 
     private static List<IpAddress> firstVipOfEachFamily(Proxy proxy) {
         return Stream.of(IpAddress.Family.values())
-                .flatMap(family -> proxy.listen().addresses().stream().filter(vip -> vip.family() == family).limit(1))
+                .flatMap(family -> proxy.listen().addresses().stream()
+                        .filter(vip -> vip.family() == family)
+                        .limit(1))
                 .toList();
     }
 

@@ -36,7 +36,8 @@ public final class EmptyGroups {
                                 .count()
                         == 1;
         return group.stream()
-                .filter(target -> vips.isEmpty() || isTranslated
+                .filter(target -> vips.isEmpty()
+                        || isTranslated
                         || target.endpoint().stream()
                                 .allMatch(endpoint -> vips.stream()
                                         .anyMatch(vip -> vip.family()
