@@ -142,7 +142,7 @@ enum choice_by {
 	BY_TURN = 3,
 	BY_LOAD = 4,
 	BY_RECORD = 5, /* the connection reuses the target of the previous connection from the same client port */
-	BY_DATAGRAM = 6, /* each datagram gets a random target */
+	BY_DATAGRAM = 6, /* each datagram selects its own target */
 };
 
 /*

@@ -104,7 +104,7 @@ struct choice {
 	__u32 slot; /* the slot's index in the Maglev table, which starts at slice.offset */
 	__u32 group;
 	__u16 is_by_client; /* the slot was chosen by the client's address alone */
-	__u16 has_turn;	    /* true if round robin chose the slot, see select/pool.h */
+	__u16 has_turn;	    /* true if the round robin counter chose the slot, see select/pool.h */
 	/* the client's key in the cache "first_choices" while it has no session persistence entry yet; otherwise 0 */
 	__u32 client;
 };

@@ -154,7 +154,7 @@ final class PerDatagramRows {
                     socket.isAnsweredBy(TARGET);
                     socket.hasRecords(3);
                 }),
-                row(mode, "without round robin, targets are chosen at random by weight", socket -> {
+                row(mode, "without round robin, datagrams are scattered by weight", socket -> {
                     socket.uses(RANDOM, TARGET, TARGET, OTHER_TARGET, TARGET);
                     List<Role> reached = Stream.generate(() -> socket.sends(socket.datagram()))
                             .limit(400)
