@@ -57,7 +57,6 @@ static __always_inline void track_data(const struct scratch *scratch, struct flo
 static __always_inline void track_close(hook_context *context, const struct scratch *scratch, struct flow *flow,
 					enum direction direction, const struct settings *settings)
 {
-	struct target_counters *counters;
 	struct closing closing;
 
 	mode_note_fin(context, &scratch->packet, flow, direction);
@@ -67,9 +66,7 @@ static __always_inline void track_close(hook_context *context, const struct scra
 	if (confirmed_change(scratch, closing.event, closing.flags) != FLOW_ESTABLISHED ||
 	    closing.event != ON_TARGET_RST || elapsed(flow->created, jiffies()) > settings->hz)
 		return;
-	counters = counters_of(flow->target);
-	if (counters)
-		counters->early_resets++;
+	count_flow_handshake(flow, HANDSHAKE_THEN_RESET);
 }
 
 /*

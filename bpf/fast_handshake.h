@@ -104,7 +104,7 @@ __noinline int forward_syn(hook_context *context, struct flow_entry *entry, stru
 	mode_choose_fast(context, &packet, &entry->flow, service, target);
 	if (packet.bytes + tunnel_overhead(tunnel_of(&entry->flow)) > counters->hop.mtu || !record_insert_first(entry))
 		return SLOW_PATH;
-	counters->syns++;
+	count_handshake(counters, flow_proxy(&entry->flow), index, HANDSHAKE_STARTED);
 	if (is_pooled(service, settings))
 		pool_commit(&packet, (struct service *)service, choice, index);
 	if (service->retries)
@@ -223,7 +223,7 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 	if (!counters || !write_if_unchanged(&read, entry))
 		return SLOW_PATH;
 	count_half_open(entry->flow.target, -1); /* the slow path decrements this count in record_store() */
-	counters->handshakes++;
+	count_handshake(counters, flow_proxy(&entry->flow), entry->flow.target, HANDSHAKE_COMPLETED);
 	account_confirmed(entry, false, handshake_us, settings);
 	if (settings->flags & SETTINGS_TOTALS) {
 		/* The flush creates the flow's element in the map "totals". The slow path does the same. */

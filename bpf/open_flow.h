@@ -76,7 +76,6 @@ __noinline bool find_repeated_open(struct scratch *scratch)
 static __always_inline enum insert_result half_open_insert(struct flow_entry *entry)
 {
 	enum insert_result result = record_insert(entry);
-	struct target_counters *counters;
 
 	if (result == INSERT_EXISTS)
 		note_repeated_syn(entry);
@@ -84,9 +83,8 @@ static __always_inline enum insert_result half_open_insert(struct flow_entry *en
 		return result;
 	if (is_in(PICKED_UP, entry->flow.state))
 		count_reason(REASON_PICKED_UP);
-	counters = counters_of(entry->flow.target);
-	if (counters && entry->flow.state == FLOW_SYN_SENT)
-		counters->syns++;
+	if (entry->flow.state == FLOW_SYN_SENT)
+		count_flow_handshake(&entry->flow, HANDSHAKE_STARTED);
 	return INSERT_DONE;
 }
 
@@ -273,12 +271,10 @@ static __always_inline void end_retries(struct flow_entry *entry)
 }
 
 /* Counts a retry: the flow moves to another target, because its first target refused the SYN or did not answer. */
-static __always_inline void count_retry(__u32 target, bool was_silent)
+static __always_inline void count_retry(__u32 proxy, __u32 target, bool was_silent)
 {
-	struct target_counters *counters = was_silent ? counters_of(target) : NULL;
-
-	if (counters)
-		counters->handshake_timeouts++;
+	if (was_silent)
+		count_handshake(counters_of(target), proxy, target, HANDSHAKE_TIMED_OUT);
 	count_reason(REASON_RETRIED);
 }
 
@@ -309,7 +305,7 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 			return refuse(scratch, reason);
 		if (is_retry) {
 			scratch->entry.flow.retries = retries;
-			count_retry(retries & TARGET_MASK, was_silent);
+			count_retry(flow_proxy(&scratch->entry.flow), retries & TARGET_MASK, was_silent);
 		}
 		if (mode_translates_source(&scratch->entry.flow))
 			return STEP_TAKE_PORT;

@@ -37,6 +37,7 @@ struct abi {
 	struct source_key source_key;
 	struct connection_key connection_key;
 	struct connection_counts connection_counts;
+	struct handshake_counts handshake_counts;
 	struct flow_totals flow_totals;
 	struct direct_connection direct_connection;
 	struct fragment_key fragment_key;
@@ -111,6 +112,7 @@ struct abi {
 	enum trace_hook trace_hook;
 	enum trace_verdict trace_verdict;
 	enum choice_by choice_by;
+	enum handshake_event handshake_event;
 };
 
 struct abi abi;

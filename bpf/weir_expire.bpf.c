@@ -133,7 +133,8 @@ __noinline bool load_if_failed(__u32 id)
 /* Frees a half-open flow that has timed out. An incomplete handshake is counted against its target. */
 static __always_inline void half_open_expire(__u32 id, const struct flow *flow, __u64 word, __u32 seen)
 {
-	struct target_counters *counters = counters_of(flow->target);
+	const __u32 proxy = flow_proxy(flow), target = flow->target; /* read before the record is freed */
+	struct target_counters *counters = counters_of(target);
 	bool late = !flow->answered && (state_of(word) == FLOW_SYN_SENT || state_of(word) == FLOW_SYN_RECEIVED);
 	struct flow_entry *failed = load_if_failed(id) ? expiry_entry() : NULL;
 
@@ -143,7 +144,8 @@ static __always_inline void half_open_expire(__u32 id, const struct flow *flow, 
 		report_failed_flow(failed, state_of(word) == FLOW_SYN_SENT ? FAILURE_UNANSWERED : FAILURE_INCOMPLETE,
 				   REASON_NONE);
 	counters->half_open--;
-	counters->handshake_timeouts += late;
+	if (late)
+		count_handshake(counters, proxy, target, HANDSHAKE_TIMED_OUT);
 }
 
 /* Ends a flow unless it has ended already, and frees its record. */

@@ -59,6 +59,22 @@ WEIR_ASSERT_SIZE(struct target_key, 20);
 
 #define PROXY_SLOTS 2
 
+/* The events from which a circuit breaker learns whether a target works. */
+enum handshake_event {
+	HANDSHAKE_STARTED,
+	HANDSHAKE_COMPLETED,
+	HANDSHAKE_REFUSED,
+	HANDSHAKE_TIMED_OUT,
+	HANDSHAKE_THEN_RESET,
+	HANDSHAKE_EVENTS,
+};
+
+/* One proxy's part of the five handshake counters in struct target_counters. */
+struct handshake_counts {
+	__u64 events[HANDSHAKE_EVENTS]; /* by enum handshake_event */
+};
+WEIR_ASSERT_SIZE(struct handshake_counts, 40);
+
 /*
  * The per-CPU counters of a target. The fields that each packet touches come first. The sums over all CPUs are exact,
  * but "active" and "half_open" may be negative on a single CPU.
@@ -79,8 +95,9 @@ struct target_counters {
 	__u64 handshake_resets;	  /* SYNs that the target answered with an RST */
 	__u64 handshake_timeouts; /* handshakes that were not completed in time */
 	__u64 early_resets;	  /* connections that the target reset within a second of the handshake */
+	struct handshake_counts proxy_handshakes[PROXY_SLOTS]; /* the handshakes of each proxy in the array "proxies" */
 };
-WEIR_ASSERT_SIZE(struct target_counters, 200);
+WEIR_ASSERT_SIZE(struct target_counters, 280);
 
 /* The key of a client's rate limit: an IPv4 address, or the /64 of an IPv6 address. */
 struct source_key {
@@ -105,8 +122,9 @@ struct connection_counts {
 	__s64 open;   /* open connections, see is_open() in flow/state.h */
 	__s64 ports;  /* the number of source ports that are in use by established flows, and so are unavailable to new flows */
 	struct flow_totals traffic; /* the proxy's traffic, if target_counters.proxy_traffic has no slot for it */
+	struct handshake_counts handshakes; /* the proxy's handshakes, in the same case */
 };
-WEIR_ASSERT_SIZE(struct connection_counts, 64);
+WEIR_ASSERT_SIZE(struct connection_counts, 104);
 
 /* clang-format on */
 

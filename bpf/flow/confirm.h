@@ -240,7 +240,6 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64 word)
 {
 	const struct settings *settings = settings_find();
-	struct target_counters *counters;
 	enum confirm_result result;
 	__u8 state;
 
@@ -250,9 +249,8 @@ __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64
 	result = flow_confirm(entry, word, settings);
 	if (result == CONFIRM_REPLY_TAKEN || result == CONFIRM_ALREADY)
 		return result;
-	counters = counters_of(entry->flow.target);
-	if (counters && state == FLOW_SYN_RECEIVED)
-		counters->handshakes++;
+	if (state == FLOW_SYN_RECEIVED)
+		count_flow_handshake(&entry->flow, HANDSHAKE_COMPLETED);
 	if (result == CONFIRM_TABLE_FULL) {
 		count_reason(REASON_TABLE_FULL);
 		if (state != FLOW_SHADOWED && state != FLOW_GUEST)

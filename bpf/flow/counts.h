@@ -63,6 +63,15 @@ static __always_inline void traffic_add(struct flow_totals *traffic, enum direct
 	traffic->bytes[direction] += bytes;
 }
 
+/* Gives the proxy this slot in struct target_counters, and returns true, if the slot is free. */
+static __always_inline bool claim_slot(struct target_counters *counters, int slot, __u32 proxy)
+{
+	if (!counters || counters->proxies[slot])
+		return false;
+	counters->proxies[slot] = proxy;
+	return true;
+}
+
 /*
  * The slow path of count_traffic(), for a proxy that has none of the slots in struct target_counters. Gives the proxy a
  * free slot if there is one. Otherwise counts the packet in the hash map "connections".
@@ -74,8 +83,7 @@ __noinline int count_traffic_without_slot(__u32 proxy, __u32 target, enum direct
 
 #pragma unroll
 	for (int slot = 0; slot < PROXY_SLOTS; slot++) {
-		if (counters && !counters->proxies[slot]) {
-			counters->proxies[slot] = proxy;
+		if (claim_slot(counters, slot, proxy)) {
 			traffic_add(&counters->proxy_traffic[slot], direction & 1, bytes);
 			return 0;
 		}
@@ -102,6 +110,56 @@ static __always_inline void count_traffic(struct target_counters *counters, __u3
 		traffic_add(&counters->proxy_traffic[1], direction, bytes);
 	else
 		count_traffic_without_slot(proxy, target, direction, bytes);
+}
+
+/* The slow path of count_handshake(). It works like count_traffic_without_slot(). */
+__noinline int count_handshake_without_slot(__u32 proxy, __u32 target, enum handshake_event event)
+{
+	struct target_counters *counters = counters_of(target);
+	struct connection_counts *counts;
+	__u64 index = event;
+
+	barrier_var(index); /* makes the compiler check the same register that it uses as the index */
+	if (index >= HANDSHAKE_EVENTS)
+		return 0;
+#pragma unroll
+	for (int slot = 0; slot < PROXY_SLOTS; slot++) {
+		if (claim_slot(counters, slot, proxy)) {
+			counters->proxy_handshakes[slot].events[index]++;
+			return 0;
+		}
+	}
+	counts = connection_counts_of(proxy, target);
+	if (counts)
+		counts->handshakes.events[index]++;
+	return 0;
+}
+
+/*
+ * Counts an event for a target, and for the proxy's circuit breaker. The circuit breaker needs its own counts, because
+ * two proxies can reach different services through one target: a target without a port keeps the client's port.
+ */
+static __always_inline void count_handshake(struct target_counters *counters, __u32 proxy, __u32 target,
+					    enum handshake_event event)
+{
+	if (!counters)
+		return;
+	counters->syns += event == HANDSHAKE_STARTED;
+	counters->handshakes += event == HANDSHAKE_COMPLETED;
+	counters->handshake_resets += event == HANDSHAKE_REFUSED;
+	counters->handshake_timeouts += event == HANDSHAKE_TIMED_OUT;
+	counters->early_resets += event == HANDSHAKE_THEN_RESET;
+	if (__builtin_expect(counters->proxies[0] == proxy, true))
+		counters->proxy_handshakes[0].events[event]++;
+	else if (counters->proxies[1] == proxy)
+		counters->proxy_handshakes[1].events[event]++;
+	else
+		count_handshake_without_slot(proxy, target, event);
+}
+
+static __always_inline void count_flow_handshake(const struct flow *flow, enum handshake_event event)
+{
+	count_handshake(counters_of(flow->target), flow_proxy(flow), flow->target, event);
 }
 
 #endif

@@ -67,10 +67,8 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 
 static __always_inline void note_retried_refusal(struct flow_entry *entry)
 {
-	struct target_counters *counters = counters_of(entry->flow.target);
-
-	if (counters && !(entry->flow.answered & ANSWERED_REFUSED))
-		counters->handshake_resets++;
+	if (!(entry->flow.answered & ANSWERED_REFUSED))
+		count_flow_handshake(&entry->flow, HANDSHAKE_REFUSED);
 	report_failed_flow(entry, FAILURE_REFUSED, REASON_RETRIED);
 	entry->flow.answered |= ANSWERED_REFUSED;
 	record_write(entry, HALF_OPEN);

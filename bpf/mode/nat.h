@@ -121,10 +121,8 @@ static __always_inline bool nat_reply_matters(const struct packet *packet, const
 
 static __always_inline void note_refusal(struct flow_entry *entry)
 {
-	struct target_counters *counters = counters_of(entry->flow.target);
-
-	if (counters && is_in(IN_HANDSHAKE, entry->flow.state)) {
-		counters->handshake_resets++;
+	if (is_in(IN_HANDSHAKE, entry->flow.state)) {
+		count_flow_handshake(&entry->flow, HANDSHAKE_REFUSED);
 		report_failed_flow(entry, FAILURE_REFUSED, REASON_NONE);
 	}
 	record_remove(entry, HALF_OPEN);

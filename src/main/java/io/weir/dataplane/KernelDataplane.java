@@ -29,7 +29,6 @@ import io.weir.dataplane.maps.HostTables;
 import io.weir.dataplane.upgrade.LoadedPrograms;
 import io.weir.dataplane.upgrade.Takeover;
 import io.weir.engine.DataplaneException;
-import io.weir.engine.Tally;
 import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.Dataplane;
 import io.weir.engine.image.Image;
@@ -283,7 +282,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     @Override
-    public Map<Integer, Tally> tallies(Set<Integer> targets) {
+    public Map<Integer, Reading> tallies(Set<Integer> targets) {
         return KernelErrors.translate(() -> counters.tallies(targets));
     }
 

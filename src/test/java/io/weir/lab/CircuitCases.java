@@ -3,6 +3,7 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -64,5 +65,32 @@ abstract class CircuitCases {
         Proof.say(
                 "a server that %s was cut off after %d connections without an answer: %s",
                 failure.name().toLowerCase(java.util.Locale.ROOT), unanswered, console.reason(2));
+    }
+
+    /** A target without a port keeps the client's port, so the two proxies reach different services on one host. */
+    @Test
+    void errors_through_one_proxy_do_not_open_the_circuit_of_another_proxy() {
+        ControlSite control = shared.withNewService(1, "", "");
+        Console console = control.console();
+        int port = control.target(1).port();
+        String proxy = """
+                {:name "%s" :listen {:interfaces ["front"] :address "%s" :ports ["%d-%d"]}
+                 :default-target [{:ip "%s"}] %s}""";
+        Object server = control.target(1).address();
+        control.weir().write("""
+                {:proxies [%s %s] :settings {:pin-path "%s" :admin-api {:enabled true} :closing-timeout-sec 1}}
+                """.formatted(
+                        proxy.formatted("web", Site.VIP_V4, port, port + 1, server, breaker(600_000)),
+                        proxy.formatted("closed", Site.VIP_V4, port + 2, port + 3, server, breaker(600_000)),
+                        control.weir().pins()));
+        console.post("reload", "");
+
+        Await.until("the circuit of the proxy to the closed port is open", () -> {
+            assertThat(control.askOnPort(port + 2)).isEqualTo(ControlSite.NOBODY);
+            return console.proxiesWithOpenCircuits().contains("closed");
+        });
+
+        assertThat(console.proxiesWithOpenCircuits()).containsExactly("closed");
+        assertThat(control.askOnPort(port)).isEqualTo("web1");
     }
 }

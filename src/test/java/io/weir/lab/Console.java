@@ -70,6 +70,14 @@ record Console(Host host) {
         return get("health/web").path("targets").path(number - 1).path("reason").asText();
     }
 
+    /** Returns the names of the proxies that have an open circuit. */
+    List<String> proxiesWithOpenCircuits() {
+        return StreamSupport.stream(get("circuits").spliterator(), false)
+                .filter(circuit -> circuit.path("state").asText().equals("open"))
+                .map(circuit -> circuit.path("proxy-name").asText())
+                .toList();
+    }
+
     /** Returns the drain status of a target from the admin API. */
     JsonNode drain(Endpoint target) {
         return get("drains/" + target).path(0);

@@ -145,12 +145,12 @@ final class ControlSite implements AutoCloseable {
 
     /** Opens a connection and returns the name of the server that answered. */
     String ask() {
-        try (Conversation conversation = Conversation.tcp(
-                site.client(),
-                new InetSocketAddress(0).getAddress(),
-                Site.VIP_V4,
-                Site.PORT + portOffset,
-                TIMEOUT_MS)) {
+        return askOnPort(Site.PORT + portOffset);
+    }
+
+    String askOnPort(int port) {
+        try (Conversation conversation =
+                Conversation.tcp(site.client(), new InetSocketAddress(0).getAddress(), Site.VIP_V4, port, TIMEOUT_MS)) {
             return conversation.ask();
         } catch (IOException unanswered) {
             return NOBODY;

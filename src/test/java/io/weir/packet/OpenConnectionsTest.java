@@ -19,7 +19,9 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.maps.Counters;
 import io.weir.dataplane.maps.SettingsTable;
+import io.weir.engine.Tally;
 import io.weir.engine.image.ServiceOptions.Flag;
+import io.weir.engine.image.TargetCounters.Reading;
 import io.weir.lab.Await;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress.Family;
@@ -139,6 +141,34 @@ class OpenConnectionsTest extends SurroundedTest {
         });
     }
 
+    /** As in the previous test, the third proxy has no slot in the target's counters. */
+    @ParameterizedTest
+    @EnumSource(names = {"XDP", "INGRESS"})
+    void proxies_that_share_a_target_count_handshakes_and_errors_separately(Hook hook) {
+        List<Role> clients = List.of(CLIENT, OTHER_CLIENT, FAR_CLIENT);
+        List<Role> vips = List.of(VIP, OTHER_VIP, ANYWHERE);
+        run(Family.V4, hook, Row.ROOMY, story -> {
+            for (int i = 0; i < vips.size(); i++) {
+                Role vip = vips.get(i);
+                int proxy = Setup.PROXY + i;
+                story.node(setup -> setup.with(Setup.vip(vip, Family.V4, proxy, Setup.GROUP)));
+                pass(story, Side.CLIENTS, story.syn(clients.get(i), vip));
+            }
+            pass(story, Side.SERVERS, story.tcp(TARGET, CLIENT, RST | ACK));
+            for (int i = 1; i < vips.size(); i++) {
+                pass(story, Side.SERVERS, story.synAck(TARGET, clients.get(i)));
+                pass(story, Side.CLIENTS, story.tcp(clients.get(i), vips.get(i), ACK));
+            }
+            pass(story, Side.SERVERS, story.tcp(TARGET, FAR_CLIENT, RST | ACK));
+
+            Reading reading = counts(story).tallies(Set.of(INDEX)).get(INDEX);
+            assertThat(reading.of(Setup.PROXY)).isEqualTo(new Tally(0, 1, 0, 1, 0, 0));
+            assertThat(reading.of(Setup.PROXY + 1)).isEqualTo(new Tally(0, 1, 1, 0, 0, 0));
+            assertThat(reading.of(Setup.PROXY + 2)).isEqualTo(new Tally(0, 1, 1, 0, 0, 1));
+            assertThat(reading.total()).isEqualTo(new Tally(1, 3, 2, 1, 0, 1));
+        });
+    }
+
     private static void assertOpen(Story story, int open) {
         DataPathCounts counts = counts(story);
         assertThat(counts.targets(Set.of(INDEX)).get(INDEX).active())
@@ -161,7 +191,7 @@ class OpenConnectionsTest extends SurroundedTest {
         }
     }
 
-    private static DataPathCounts counts(Story story) {
+    private static Counters counts(Story story) {
         return new Counters(story.path().objects()::map);
     }
 

@@ -3,6 +3,13 @@ package io.weir.dataplane.abi;
 /** The structs of {@code bpf/abi/abi.h} about targets: endpoints, next hops and counters. */
 public final class TargetAbi {
 
+    public static final int HANDSHAKE_STARTED = 0;
+    public static final int HANDSHAKE_COMPLETED = 1;
+    public static final int HANDSHAKE_REFUSED = 2;
+    public static final int HANDSHAKE_TIMED_OUT = 3;
+    public static final int HANDSHAKE_THEN_RESET = 4;
+    public static final int HANDSHAKE_EVENTS = 5;
+
     private TargetAbi() {}
 
     /** A target's endpoint, and the source address used to reach it. */
@@ -44,8 +51,17 @@ public final class TargetAbi {
         public static final Field HANDSHAKE_RESETS = LAYOUT.field("handshake_resets");
         public static final Field HANDSHAKE_TIMEOUTS = LAYOUT.field("handshake_timeouts");
         public static final Field EARLY_RESETS = LAYOUT.field("early_resets");
+        public static final Field PROXY_HANDSHAKES = LAYOUT.field("proxy_handshakes");
 
         private TargetCounters() {}
+    }
+
+    /** One proxy's handshakes with one target. */
+    public static final class HandshakeCounts {
+        public static final Layout LAYOUT = Layout.of("handshake_counts");
+        public static final Field EVENTS = LAYOUT.field("events");
+
+        private HandshakeCounts() {}
     }
 
     /** The key of {@link ConnectionCounts}: a proxy number and a target index. */
@@ -63,6 +79,7 @@ public final class TargetAbi {
         public static final Field OPENED = LAYOUT.field("opened");
         public static final Field OPEN = LAYOUT.field("open");
         public static final Field TRAFFIC = LAYOUT.field("traffic");
+        public static final Field HANDSHAKES = LAYOUT.field("handshakes");
         public static final Field PORTS = LAYOUT.field("ports");
         public static final Field ACTIVE = LAYOUT.field("active");
 

@@ -14,6 +14,7 @@ import io.weir.dataplane.abi.TargetAbi.ConnectionCounts;
 import io.weir.dataplane.abi.TargetAbi.ConnectionKey;
 import io.weir.dataplane.abi.TargetAbi.TargetCounters;
 import io.weir.engine.Tally;
+import io.weir.engine.image.TargetCounters.Reading;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.Cpus;
 import io.weir.stats.DataPathCounts;
@@ -29,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
@@ -104,6 +106,11 @@ public final class Counters implements DataPathCounts {
     }
 
     public Map<Integer, TargetCounts> targetCounts(Set<Integer> indices) {
+        return targetCounts(indices, (_, _) -> {});
+    }
+
+    /** @param eachCpu receives each target's index with its counters on each CPU */
+    private Map<Integer, TargetCounts> targetCounts(Set<Integer> indices, BiConsumer<Integer, MemorySegment> eachCpu) {
         BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
         BpfMap loads = maps.apply(MapShape.LOADS);
         Map<Integer, TargetCounts> targets = new HashMap<>();
@@ -116,14 +123,20 @@ public final class Counters implements DataPathCounts {
                 map.lookup(key, value);
                 loads.lookup(key, load);
                 targets.put(index, counts(map, value, Math.max(0, PoolAbi.Load.ACTIVE.getInt(load))));
+                for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
+                    eachCpu.accept(index, cpuSlice(map, value, cpu));
+                }
             }
         }
         return targets;
     }
 
-    public Map<Integer, Tally> tallies(Set<Integer> indices) {
-        Map<Integer, Tally> tallies = new HashMap<>();
-        targetCounts(indices).forEach((index, counts) -> tallies.put(index, counts.tally()));
+    public Map<Integer, Reading> tallies(Set<Integer> indices) {
+        HandshakeCounters handshakes = new HandshakeCounters();
+        Map<Integer, TargetCounts> targets = targetCounts(indices, handshakes::addSlots);
+        handshakes.addProxiesWithoutSlot(maps);
+        Map<Integer, Reading> tallies = new HashMap<>();
+        targets.forEach((index, counts) -> tallies.put(index, new Reading(counts.tally(), handshakes.byProxy(index))));
         return tallies;
     }
 
@@ -216,18 +229,7 @@ public final class Counters implements DataPathCounts {
                 }
             }
         });
-        BpfMap targets = maps.apply(MapShape.TARGET_COUNTERS);
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment key = arena.allocate(JAVA_INT);
-            MemorySegment value = arena.allocate(targets.valueSize(), 8);
-            for (int index : indices) {
-                key.set(JAVA_INT, 0, index);
-                targets.lookup(key, value);
-                for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-                    addSlots(traffic, index, cpuSlice(targets, value, cpu));
-                }
-            }
-        }
+        targetCounts(indices, (index, counters) -> addSlots(traffic, index, counters));
         return traffic;
     }
 
@@ -358,7 +360,7 @@ public final class Counters implements DataPathCounts {
         return sum;
     }
 
-    private static MemorySegment cpuSlice(BpfMap map, MemorySegment value, int cpu) {
+    static MemorySegment cpuSlice(BpfMap map, MemorySegment value, int cpu) {
         return value.asSlice((long) cpu * map.cpuStride(), map.cpuStride());
     }
 

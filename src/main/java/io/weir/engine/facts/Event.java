@@ -16,6 +16,7 @@ import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.policy.Circuit;
 import io.weir.policy.HealthTrack;
+import io.weir.policy.Sample;
 import io.weir.policy.SharedFact;
 import java.time.Duration;
 import java.util.HashMap;
@@ -145,10 +146,13 @@ public sealed interface Event {
      * Counters of the data path, which the engine reads periodically.
      *
      * @param tallies the counters of each target
+     * @param samples each proxy's connections to each target since the previous reading; absent if there were none
      * @param remaining the number of connections that each draining target still has
      */
-    record Counted(Map<Endpoint, Tally> tallies, Map<ProxyTarget, Long> remaining) implements Event {
+    record Counted(Map<Endpoint, Tally> tallies, Map<ProxyTarget, Sample> samples, Map<ProxyTarget, Long> remaining)
+            implements Event {
         public Counted {
+            samples = Map.copyOf(samples);
             tallies = Map.copyOf(tallies);
             remaining = Map.copyOf(remaining);
         }

@@ -3,7 +3,6 @@ package io.weir.engine.facts;
 import io.weir.engine.Conditions;
 import io.weir.engine.RefusedException;
 import io.weir.engine.RefusedException.Reason;
-import io.weir.engine.Tally;
 import io.weir.model.CircuitBreaker;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
@@ -21,7 +20,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
-import org.jspecify.annotations.Nullable;
 
 /** Applies the events that concern individual targets: failed checks, counters, and the operator's commands. */
 final class TargetFold {
@@ -54,9 +52,9 @@ final class TargetFold {
             if (breaker.enabled() || hasCircuits(before, proxy)) {
                 for (Endpoint endpoint :
                         TargetEndpoints.endpoints(proxy, state.observed()).toList()) {
-                    Sample sample = sample(
-                            before.tallies().get(endpoint), counted.tallies().get(endpoint));
-                    conditions = counted(conditions, new ProxyTarget(proxy.name(), endpoint), sample, breaker, now);
+                    ProxyTarget target = new ProxyTarget(proxy.name(), endpoint);
+                    Sample sample = counted.samples().getOrDefault(target, Sample.NONE);
+                    conditions = counted(conditions, target, sample, breaker, now);
                 }
             }
         }
@@ -76,26 +74,6 @@ final class TargetFold {
     private static boolean hasCircuits(Conditions conditions, Proxy proxy) {
         return conditions.circuits().keySet().stream()
                 .anyMatch(target -> target.proxy().equals(proxy.name()));
-    }
-
-    /**
-     * Returns the increase of a target's counters since the previous reading. The result is zero for the first reading,
-     * and if the counters were reset because the target's map index was reused.
-     */
-    private static Sample sample(@Nullable Tally before, @Nullable Tally after) {
-        if (before == null
-                || after == null
-                || after.syns() < before.syns()
-                || after.handshakes() < before.handshakes()) {
-            return Sample.NONE;
-        }
-        return Sample.of(
-                after.syns() - before.syns(),
-                after.handshakes() - before.handshakes(),
-                Math.max(0, after.handshakeResets() - before.handshakeResets()),
-                Math.max(0, after.handshakeTimeouts() - before.handshakeTimeouts()),
-                Math.max(0, after.earlyResets() - before.earlyResets()),
-                0);
     }
 
     private static Conditions counted(

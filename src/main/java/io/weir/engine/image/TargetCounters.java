@@ -11,11 +11,19 @@ public interface TargetCounters {
 
     TargetCounters NONE = targets -> Map.of();
 
+    /** @param byProxy each proxy's part of the handshake counters, by proxy id; a proxy without any may be absent */
+    record Reading(Tally total, Map<Integer, Tally> byProxy) {
+
+        public Tally of(int proxy) {
+            return byProxy.getOrDefault(proxy, new Tally(0, 0, 0, 0, 0, 0));
+        }
+    }
+
     /**
      * Reads the counters of the targets with these indices.
      *
      * @return the counters by index; unknown targets are absent
      * @throws DataplaneException if the counters cannot be read
      */
-    Map<Integer, Tally> tallies(Set<Integer> targets);
+    Map<Integer, Reading> tallies(Set<Integer> targets);
 }

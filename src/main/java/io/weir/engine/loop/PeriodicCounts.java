@@ -8,16 +8,19 @@ import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
 import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.TargetCounters;
+import io.weir.engine.image.TargetCounters.Reading;
 import io.weir.engine.plan.ImagePlan;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Drain;
 import io.weir.policy.Recovery;
+import io.weir.policy.Sample;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -33,6 +36,9 @@ final class PeriodicCounts {
     private final Consumer<String> errors;
     private long circuitsAt = Long.MIN_VALUE;
     private long drainsAt = Long.MIN_VALUE;
+
+    /** The previous reading for circuit breakers, by target index. */
+    private Map<Integer, Reading> previous = Map.of();
 
     /** The configuration that was last searched for circuit breakers. {@code hasBreakers} caches the result. */
     private Optional<Desired> searched = Optional.empty();
@@ -84,6 +90,9 @@ final class PeriodicCounts {
             return Optional.empty();
         }
         Desired desired = state.desired().get();
+        if (!wantsCircuits(state, desired)) {
+            previous = Map.of(); // errors from before a circuit breaker was enabled must not open it
+        }
         boolean circuits = wantsCircuits(state, desired) && circuitsAt <= now;
         boolean drains = wantsDrains(state) && drainsAt <= now;
 
@@ -95,9 +104,11 @@ final class PeriodicCounts {
                 ? now + desired.settings().control().drains().checkInterval().toMillis()
                 : drainsAt;
         Numbers numbers = Numbers.of(plan);
-        return Optional.of(new Event.Counted(
-                circuits ? tallies(numbers.targets()) : state.conditions().tallies(),
-                drains ? remaining(state, numbers) : Map.of()));
+        Map<ProxyTarget, Long> remaining = drains ? remaining(state, numbers) : Map.of();
+        return Optional.of(
+                circuits
+                        ? countForCircuits(numbers, remaining)
+                        : new Event.Counted(state.conditions().tallies(), Map.of(), remaining));
     }
 
     /** Adds this node's connection counts to an event that starts a drain. Returns other events unchanged. */
@@ -164,15 +175,40 @@ final class PeriodicCounts {
                 .sum();
     }
 
-    private Map<Endpoint, Tally> tallies(Map<Integer, Endpoint> targets) {
-        Map<Endpoint, Tally> result = new HashMap<>();
-        tallies.tallies(Set.copyOf(targets.keySet())).forEach((index, tally) -> {
-            Endpoint endpoint = targets.get(index);
-            if (endpoint != null) {
-                result.put(endpoint, tally);
-            }
+    private Event.Counted countForCircuits(Numbers numbers, Map<ProxyTarget, Long> remaining) {
+        Map<Integer, Reading> readings =
+                tallies.tallies(Set.copyOf(numbers.targets().keySet()));
+        Map<Integer, String> names = new HashMap<>();
+        numbers.proxies().forEach((name, proxy) -> names.put(proxy, name));
+        Map<Endpoint, Tally> totals = new HashMap<>();
+        Map<ProxyTarget, Sample> samples = new HashMap<>();
+        readings.forEach((index, reading) -> {
+            Endpoint endpoint = Objects.requireNonNull(numbers.targets().get(index));
+            totals.put(endpoint, reading.total());
+            Reading before = previous.getOrDefault(index, reading);
+            reading.byProxy().forEach((proxy, after) -> {
+                String name = names.get(proxy);
+                if (name != null) {
+                    samples.put(new ProxyTarget(name, endpoint), increase(before.of(proxy), after));
+                }
+            });
         });
-        return result;
+        previous = readings;
+        return new Event.Counted(totals, samples, remaining);
+    }
+
+    /** Returns the increase of counters. It is zero if they were reset because the target's index was reused. */
+    private static Sample increase(Tally before, Tally after) {
+        if (after.syns() < before.syns() || after.handshakes() < before.handshakes()) {
+            return Sample.NONE;
+        }
+        return Sample.of(
+                after.syns() - before.syns(),
+                after.handshakes() - before.handshakes(),
+                Math.max(0, after.handshakeResets() - before.handshakeResets()),
+                Math.max(0, after.handshakeTimeouts() - before.handshakeTimeouts()),
+                Math.max(0, after.earlyResets() - before.earlyResets()),
+                0);
     }
 
     private Map<ProxyTarget, Long> remaining(State state, Numbers numbers) {

@@ -218,6 +218,6 @@ class AbiCheckTest {
      */
     @Test
     void abi_hash_is_unchanged() {
-        assertThat(AbiCheck.hash()).isEqualTo("b3bde8c5ab29");
+        assertThat(AbiCheck.hash()).isEqualTo("cbe147c227c7");
     }
 }

@@ -52,7 +52,7 @@ public final class FoldingNode {
         mail.begin(state.conditions());
         facts.removeIf(ClusterUpdate.class::isInstance);
         facts.forEach(fact -> fold(fact, now));
-        connections.ifPresent(counts -> fold(new Event.Counted(Map.of(), drained(counts)), now));
+        connections.ifPresent(counts -> fold(new Event.Counted(Map.of(), Map.of(), drained(counts)), now));
         for (Command command : commands) {
             try {
                 fold(command, now);

@@ -6,6 +6,7 @@ import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.Command;
 import io.weir.engine.facts.Event.Fact;
 import io.weir.engine.image.CountedFlows;
+import io.weir.engine.image.TargetCounters.Reading;
 import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;
@@ -33,7 +34,9 @@ final class Rig {
     /** Maps each proxy's number to the start time of its oldest flow. */
     final Map<Integer, Long> flowsSince = new HashMap<>();
 
+    /** The counters by target index. They all belong to the first proxy. */
     final Map<Integer, Tally> tallies = new HashMap<>();
+
     final List<Decision> decisions = new ArrayList<>();
     final Map<ProxyTarget, Optional<Boolean>> forced = new HashMap<>();
     final Map<ProxyTarget, Long> counted = new HashMap<>();
@@ -86,8 +89,9 @@ final class Rig {
         }
     }
 
-    private Map<Integer, Tally> tallies(Set<Integer> targets) {
-        Map<Integer, Tally> result = new HashMap<>(tallies);
+    private Map<Integer, Reading> tallies(Set<Integer> targets) {
+        Map<Integer, Reading> result = new HashMap<>();
+        tallies.forEach((target, tally) -> result.put(target, new Reading(tally, Map.of(1, tally))));
         result.keySet().retainAll(targets);
         return result;
     }
