@@ -10,6 +10,7 @@ import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
+import java.net.SocketException;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -159,6 +160,22 @@ class LocalClientsTest {
     void a_vip_serves_local_clients_in_full_nat_and_in_nat() throws IOException {
         assertServed(Office.VIP, 87, "far");
         assertServed(Office.VIP, 88, "far");
+    }
+
+    /** The loopback interface has a far larger MTU than the link to the server. */
+    @Test
+    @Order(2)
+    void large_datagrams_of_a_local_client_are_fragmented_by_weir_in_ipv4_and_by_the_client_in_ipv6()
+            throws IOException {
+        for (At address : List.of(LOOPBACK, Office.BALANCER)) {
+            try (Datagrams ipv4 = Datagrams.open(office.balancer, address.v4(), 80);
+                    Datagrams ipv6 = Datagrams.open(office.balancer, address.v6(), 80)) {
+                assertThat(ipv4.exchange(3000)).isEqualTo("far");
+                assertThatThrownBy(() -> ipv6.exchange(3000), "the ICMP error that reports the path MTU")
+                        .isExactlyInstanceOf(SocketException.class);
+                assertThat(ipv6.exchange(3000)).isEqualTo("far");
+            }
+        }
     }
 
     @Test

@@ -7,6 +7,7 @@ import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.PortUnreachableException;
 import java.net.ProtocolException;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -90,6 +91,11 @@ final class DatagramClient implements Runnable {
         byte[] question = new byte[sendsLargeDatagrams() ? random.nextInt(MTU, LARGEST) : 8 + random.nextInt(1000)];
         random.nextBytes(question);
         ByteBuffer.wrap(question).putChar((char) flow.id);
+        // Only the sender may fragment in IPv6. A client on a node sends over the loopback interface, whose MTU is
+        // large, so its socket reports one ICMP error before the kernel knows the path MTU.
+        boolean mayLearnMtu = sendsLargeDatagrams()
+                && flow.plan.family() == Address.Family.V6
+                && flow.plan.service().has(Feature.CLIENTS_ON_NODES);
         for (int tries = flow.plan.isDenied() ? 1 : TRIES; ; tries--) {
             try {
                 socket.send(new DatagramPacket(question, question.length));
@@ -102,6 +108,11 @@ final class DatagramClient implements Runnable {
                 if (tries == 1) {
                     throw lost;
                 }
+            } catch (SocketException tooBig) {
+                if (!mayLearnMtu || tries == 1) {
+                    throw tooBig;
+                }
+                mayLearnMtu = false;
             }
         }
     }
