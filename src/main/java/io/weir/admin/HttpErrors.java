@@ -2,7 +2,7 @@ package io.weir.admin;
 
 import io.javalin.http.HttpResponseException;
 import io.weir.api.InterruptedWaitException;
-import io.weir.config.schema.EnumKeywords;
+import io.weir.config.schema.Keyword;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.RefusedException;
 import io.weir.engine.Snapshot;
@@ -32,7 +32,7 @@ public final class HttpErrors {
             case RefusedException refused ->
                 new HttpError(
                         status(refused.reason()),
-                        EnumKeywords.of(refused.reason()),
+                        Keyword.nameOf(refused.reason()),
                         refused.getMessage() + suggestion(refused, status));
             case DataplaneException refused ->
                 unavailable(

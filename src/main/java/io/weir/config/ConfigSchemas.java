@@ -37,10 +37,7 @@ public final class ConfigSchemas {
         Map<String, Object> all = new LinkedHashMap<>();
         Map<String, Object> proxies = JsonSchema.type("array", "items", ProxyKeys.STRUCTURE.schema());
         Map<String, Object> keys = JsonSchema.inOrder("proxies", proxies, "settings", SettingsKeys.STRUCTURE.schema());
-        all.put(
-                "Configuration",
-                JsonSchema.type(
-                        "object", "properties", keys, "required", List.of("proxies"), "additionalProperties", false));
+        all.put("Configuration", JsonSchema.object(keys, List.of("proxies")));
         PARTS.forEach(part -> all.put(part.name(), part.definition()));
         all.put("Targets", GroupKind.definition());
         return all;

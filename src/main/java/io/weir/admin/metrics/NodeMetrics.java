@@ -1,7 +1,7 @@
 package io.weir.admin.metrics;
 
 import io.weir.admin.metrics.MetricFamily.Page;
-import io.weir.config.schema.EnumKeywords;
+import io.weir.config.schema.Keyword;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.engine.Snapshot.ProxyStatus;
@@ -45,13 +45,13 @@ record NodeMetrics(
                 page.gauge("lb_xdp_mode", "1 for the mode in which the interface is attached.", "interface", "mode");
         for (HookStatus hook : snapshot.hooks()) {
             for (XdpMode mode : ATTACHED) {
-                modes.add(hook.attached().equals(Optional.of(mode)), hook.interfaceName(), EnumKeywords.of(mode));
+                modes.add(hook.attached().equals(Optional.of(mode)), hook.interfaceName(), Keyword.nameOf(mode));
             }
         }
         MetricFamily algorithms = page.gauge("lb_algorithm", "1 for the configured algorithm.", "algorithm");
         snapshot.settings().ifPresent(settings -> {
             for (Algorithm one : Algorithm.values()) {
-                algorithms.add(one == settings.control().loadBalancing().algorithm(), EnumKeywords.of(one));
+                algorithms.add(one == settings.control().loadBalancing().algorithm(), Keyword.nameOf(one));
             }
         });
         addHostNames(page, snapshot);

@@ -46,7 +46,7 @@ public final class OpenApi {
         ObjectNode paths = document.putObject("paths");
         routes.forEach(route -> paths.withObjectProperty(route.path())
                 .set(route.method().name().toLowerCase(Locale.ROOT), operation(route)));
-        JsonNode error = schemas.of(Shape.of(ErrorView.class));
+        JsonNode error = schemas.json(Shape.of(ErrorView.class));
         ObjectNode components = document.putObject("components");
         components.set("schemas", schemas.components());
         components.putObject("responses").set("Error", response("The request failed", error, "application/json"));
@@ -80,11 +80,11 @@ public final class OpenApi {
         }
         route.request().ifPresent(shape -> {
             ObjectNode body = operation.putObject("requestBody").put("required", true);
-            body.putObject("content").putObject("application/json").set("schema", schemas.of(shape));
+            body.putObject("content").putObject("application/json").set("schema", schemas.json(shape));
         });
         ObjectNode responses = operation.putObject("responses");
         String type = route.response() instanceof Shape.Events ? "text/event-stream" : "application/json";
-        responses.set(String.valueOf(route.status()), response("Success", schemas.of(route.response()), type));
+        responses.set(String.valueOf(route.status()), response("Success", schemas.json(route.response()), type));
         responses.putObject("default").put("$ref", "#/components/responses/Error");
         if (route.access() == Access.ANYONE) {
             operation.putArray("security");
@@ -107,7 +107,7 @@ public final class OpenApi {
                 .put("in", parameter.in())
                 .put("required", parameter.in().equals("path"))
                 .put("description", parameter.meaning())
-                .set("schema", schemas.of(parameter.shape()));
+                .set("schema", schemas.json(parameter.shape()));
     }
 
     private static ObjectNode response(String description, JsonNode schema, String type) {

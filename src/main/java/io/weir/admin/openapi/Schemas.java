@@ -1,24 +1,26 @@
 package io.weir.admin.openapi;
 
+import static io.weir.config.schema.JsonSchema.reference;
+import static io.weir.config.schema.JsonSchema.type;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.routes.Shape;
 import io.weir.admin.views.ApiJson;
 import io.weir.admin.views.ConfigShape;
-import io.weir.admin.views.ViewJson;
+import io.weir.config.schema.JsonSchema;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -27,38 +29,40 @@ import java.util.TreeMap;
 /** Generates the JSON schemas (draft 2020-12, as in OpenAPI 3.1) of request and response types. */
 final class Schemas {
 
-    private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
     private static final PropertyNamingStrategies.KebabCaseStrategy KEBAB =
             new PropertyNamingStrategies.KebabCaseStrategy();
 
     /** The predefined schemas, which are not derived from a Java record: the configuration and some request bodies. */
-    private final ObjectNode written = requests();
+    private final Map<String, Object> written = new HashMap<>();
 
-    private final Map<String, JsonNode> components = new TreeMap<>();
+    private final Map<String, Object> components = new TreeMap<>();
     private final Map<String, Class<?>> views = new HashMap<>();
 
     /** @param configuration the configuration's schemas by name, from {@link io.weir.config.ConfigSchemas#all} */
     Schemas(Map<String, Object> configuration) {
-        configuration.forEach((name, schema) -> written.set(name, ApiJson.node(schema)));
+        requests().forEachEntry(written::put);
+        written.putAll(configuration);
     }
 
-    private static ObjectNode requests() {
+    private static JsonNode requests() {
         try (InputStream resource = Objects.requireNonNull(
                 Schemas.class.getResourceAsStream("request-schemas.json"), "missing resource request-schemas.json")) {
-            return new ObjectMapper().readValue(resource, ObjectNode.class);
+            return new ObjectMapper().readTree(resource);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     /** The named schemas that were used so far. */
-    ObjectNode components() {
-        ObjectNode all = NODES.objectNode();
-        components.forEach(all::set);
-        return all;
+    JsonNode components() {
+        return ApiJson.node(components);
     }
 
-    ObjectNode of(Shape shape) {
+    JsonNode json(Shape shape) {
+        return ApiJson.node(of(shape));
+    }
+
+    private Map<String, Object> of(Shape shape) {
         return switch (shape) {
             case Shape.OfType(Type type) -> of(type);
             case Shape.Config(String name) -> config(name);
@@ -69,16 +73,16 @@ final class Schemas {
         };
     }
 
-    private ObjectNode config(String name) {
+    private Map<String, Object> config(String name) {
         // Add all predefined schemas, not only the requested one, because they refer to each other.
-        written.properties().forEach(part -> components.putIfAbsent(part.getKey(), part.getValue()));
+        written.forEach(components::putIfAbsent);
         if (!components.containsKey(name)) {
             throw new IllegalArgumentException("there is no schema for " + name);
         }
         return reference(name);
     }
 
-    private ObjectNode of(Type type) {
+    private Map<String, Object> of(Type type) {
         if (type instanceof ParameterizedType generic) {
             return generic(generic);
         }
@@ -96,7 +100,7 @@ final class Schemas {
             return type("boolean");
         }
         if (plain.isEnum()) {
-            return constants(plain);
+            return type("string", "enum", List.of(plain.getEnumConstants()));
         }
         if (plain.isRecord()) {
             return named(plain);
@@ -104,7 +108,7 @@ final class Schemas {
         throw new IllegalArgumentException("unsupported type in a view: " + plain);
     }
 
-    private ObjectNode generic(ParameterizedType type) {
+    private Map<String, Object> generic(ParameterizedType type) {
         Class<?> raw = (Class<?>) type.getRawType();
         Type[] arguments = type.getActualTypeArguments();
         if (Collection.class.isAssignableFrom(raw)) {
@@ -114,22 +118,21 @@ final class Schemas {
             return map(of(arguments[1]));
         }
         if (raw == Optional.class) {
-            ObjectNode either = NODES.objectNode();
-            either.putArray("anyOf").add(of(arguments[0])).add(type("null"));
-            return either;
+            return Map.of("anyOf", List.of(of(arguments[0]), type("null")));
         }
         throw new IllegalArgumentException("unsupported type in a view: " + type);
     }
 
-    private ObjectNode named(Class<?> view) {
+    private Map<String, Object> named(Class<?> view) {
         String name = name(view);
         Class<?> known = views.putIfAbsent(name, view);
         if (known != null && known != view) {
             throw new IllegalArgumentException("two views are called " + name);
         }
         if (known == null) {
-            components.put(name, NODES.objectNode()); // a placeholder, in case the type refers to itself
-            components.put(name, object(view));
+
+            Map<String, Object> properties = properties(view);
+            components.put(name, JsonSchema.object(properties, List.copyOf(properties.keySet())));
         }
         return reference(name);
     }
@@ -137,42 +140,28 @@ final class Schemas {
     /** Names a record's schema: {@code ProxyView} becomes {@code Proxy}, unless a predefined schema has that name. */
     private String name(Class<?> view) {
         String shown = view.getSimpleName().replaceFirst("View$", "");
-        return written.has(shown) ? view.getSimpleName() : shown;
+        return written.containsKey(shown) ? view.getSimpleName() : shown;
     }
 
-    private ObjectNode object(Class<?> view) {
-        ObjectNode schema = type("object");
-        ObjectNode properties = schema.putObject("properties");
-        ArrayNode required = schema.putArray("required");
+    private Map<String, Object> properties(Class<?> view) {
+        Map<String, Object> properties = new LinkedHashMap<>();
         for (RecordComponent component : view.getRecordComponents()) {
             String name = KEBAB.translate(component.getName());
             ConfigShape part = component.getAnnotation(ConfigShape.class);
-            properties.set(name, part == null ? of(component.getGenericType()) : config(part.value()));
-            required.add(name);
+            if (component.getAccessor().isAnnotationPresent(JsonUnwrapped.class)) {
+                properties.putAll(properties(component.getType()));
+            } else {
+                properties.put(name, part == null ? of(component.getGenericType()) : config(part.value()));
+            }
         }
-        return schema.put("additionalProperties", false);
+        return properties;
     }
 
-    private static ObjectNode constants(Class<?> type) {
-        ObjectNode schema = type("string");
-        ArrayNode names = schema.putArray("enum");
-        Arrays.stream(type.getEnumConstants()).forEach(constant -> names.add(ViewJson.kebab((Enum<?>) constant)));
-        return schema;
+    private static Map<String, Object> array(Object items) {
+        return type("array", "items", items);
     }
 
-    private static ObjectNode array(JsonNode items) {
-        return type("array").set("items", items);
-    }
-
-    private static ObjectNode map(JsonNode values) {
-        return type("object").set("additionalProperties", values);
-    }
-
-    private static ObjectNode type(String name) {
-        return NODES.objectNode().put("type", name);
-    }
-
-    private static ObjectNode reference(String name) {
-        return NODES.objectNode().put("$ref", "#/components/schemas/" + name);
+    private static Map<String, Object> map(Object values) {
+        return type("object", "additionalProperties", values);
     }
 }

@@ -3,13 +3,10 @@ package io.weir.admin.routes;
 import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpErrors;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.views.ApiJson;
 import io.weir.model.Change;
 import io.weir.model.Desired;
-import io.weir.model.MappedList;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** Routes that read, reload or replace the whole configuration. */
 public record ConfigRoutes(ManagedNode node) {
@@ -17,31 +14,16 @@ public record ConfigRoutes(ManagedNode node) {
     private static final String DRY_RUN = "dry-run";
 
     /** @param changes the changes made, or in a dry run the changes that would be made */
-    public record ReloadView(boolean success, String message, List<ChangeView> changes) {}
-
-    /**
-     * One difference between two configurations.
-     *
-     * @param path the location of the value; list elements are identified by name
-     * @param before the old value in file syntax; null if it was added
-     * @param after the new value in file syntax; null if it was removed
-     * @param needsRestart whether the change takes effect only after a restart
-     */
-    public record ChangeView(String path, Optional<String> before, Optional<String> after, boolean needsRestart) {
-
-        static ChangeView of(Change change) {
-            return new ChangeView(change.path(), change.before(), change.after(), change.needsRestart());
-        }
-    }
+    public record ReloadView(boolean success, String message, List<Change> changes) {}
 
     List<Route> routes() {
         List<Route> routes = new ArrayList<>();
         routes.add(Route.get("config", "Get the running configuration, without secrets")
                 .answers(Shape.config("Configuration"))
-                .by(request -> RouteResponse.ok(new ApiJson.Tree(
+                .by(request -> RouteResponse.ok(
                         request.may(Route.Access.WRITE)
                                 ? ConfigCodec.tree(desired())
-                                : ConfigCodec.readOnlyTree(desired())))));
+                                : ConfigCodec.readOnlyTree(desired()))));
         node.reload().ifPresent(reload -> routes.addAll(of(reload)));
         return routes;
     }
@@ -67,8 +49,7 @@ public record ConfigRoutes(ManagedNode node) {
     }
 
     private static RouteResponse answer(ManagedNode.Outcome outcome) {
-        return RouteResponse.ok(
-                new ReloadView(true, outcome.message(), MappedList.of(outcome.changes(), ChangeView::of)));
+        return RouteResponse.ok(new ReloadView(true, outcome.message(), outcome.changes()));
     }
 
     private Desired desired() {

@@ -3,7 +3,6 @@ package io.weir.admin.routes;
 
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
-import io.weir.admin.routes.ConfigRoutes.ChangeView;
 import io.weir.cluster.revision.Agreement;
 import io.weir.cluster.revision.History;
 import io.weir.cluster.revision.Revision;
@@ -11,7 +10,6 @@ import io.weir.cluster.revision.Revision.Header;
 import io.weir.cluster.revision.Revisions;
 import io.weir.model.AdminApi;
 import io.weir.model.Change;
-import io.weir.model.MappedList;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -43,7 +41,7 @@ public record RevisionRoutes(ManagedNode node) {
             String message,
             String parent,
             boolean changed,
-            List<ChangeView> changes,
+            List<Change> changes,
             List<String> effects) {}
 
     /**
@@ -51,8 +49,7 @@ public record RevisionRoutes(ManagedNode node) {
      * @param unknown the live peers that are too old to report their configuration
      * @param unsaved the differences between the running configuration and this node's configuration file
      */
-    public record DifferencesView(
-            Map<String, List<ChangeView>> peers, List<String> unknown, List<ChangeView> unsaved) {}
+    public record DifferencesView(Map<String, List<Change>> peers, List<String> unknown, List<Change> unsaved) {}
 
     public record InvitationView(String command) {}
 
@@ -102,17 +99,8 @@ public record RevisionRoutes(ManagedNode node) {
 
     static RouteResponse answer(Revisions.Result result) {
         return RouteResponse.ok(new RevisionResultView(
-                        true,
-                        result.message(),
-                        result.parent(),
-                        result.isNew(),
-                        views(result.changes()),
-                        result.effects()))
+                        true, result.message(), result.parent(), result.isNew(), result.changes(), result.effects()))
                 .about(result.message());
-    }
-
-    private static List<ChangeView> views(List<Change> changes) {
-        return MappedList.of(changes, ChangeView::of);
     }
 
     private RouteResponse history() {
@@ -164,14 +152,14 @@ public record RevisionRoutes(ManagedNode node) {
 
     private DifferencesView differences(Request request) {
         request.admitRows();
-        Map<String, List<ChangeView>> peers = new TreeMap<>();
+        Map<String, List<Change>> peers = new TreeMap<>();
         List<String> unknown = new ArrayList<>();
         node.configurations()
                 .toPeers()
                 .forEach((name, changes) ->
-                        changes.ifPresentOrElse(known -> peers.put(name, views(known)), () -> unknown.add(name)));
+                        changes.ifPresentOrElse(known -> peers.put(name, known), () -> unknown.add(name)));
         return new DifferencesView(
-                peers, unknown, views(node.configurations().toFile().orElse(List.of())));
+                peers, unknown, node.configurations().toFile().orElse(List.of()));
     }
 
     /**

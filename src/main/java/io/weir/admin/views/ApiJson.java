@@ -1,7 +1,6 @@
 package io.weir.admin.views;
 
 import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -11,10 +10,7 @@ import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.JsonSerializable;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
 import io.weir.admin.HttpError;
 import io.weir.model.Heap;
 import java.io.IOException;
@@ -146,50 +142,8 @@ public final class ApiJson {
         };
     }
 
-    /** Wraps a configuration from {@link io.weir.config.ConfigTree}, so that it is serialized without being copied. */
-    public record Tree(Object root) implements JsonSerializable {
-
-        @Override
-        public void serialize(JsonGenerator out, SerializerProvider provider) throws IOException {
-            write(root, out);
-        }
-
-        @Override
-        public void serializeWithType(JsonGenerator out, SerializerProvider provider, TypeSerializer type)
-                throws IOException {
-            write(root, out);
-        }
-
-        private static void write(Object tree, JsonGenerator out) throws IOException {
-            switch (tree) {
-                case Map<?, ?> map -> {
-                    out.writeStartObject();
-                    for (Map.Entry<?, ?> entry : map.entrySet()) {
-                        out.writeFieldName(String.valueOf(entry.getKey()));
-                        write(entry.getValue(), out);
-                    }
-                    out.writeEndObject();
-                }
-                case List<?> list -> {
-                    out.writeStartArray();
-                    for (Object item : list) {
-                        write(item, out);
-                    }
-                    out.writeEndArray();
-                }
-                case Optional<?> optional when optional.isPresent() -> write(optional.get(), out);
-                case Optional<?> _ -> out.writeNull();
-                case Integer number -> out.writeNumber(number);
-                case Long number -> out.writeNumber(number);
-                case Double number -> out.writeNumber(number);
-                case Boolean flag -> out.writeBoolean(flag);
-                default -> out.writeString(tree.toString());
-            }
-        }
-    }
-
     /** Converts a configuration tree from {@link io.weir.config.ConfigTree} to JSON. */
     public static JsonNode node(Object tree) {
-        return MAPPER.valueToTree(new Tree(tree));
+        return MAPPER.valueToTree(tree);
     }
 }

@@ -1,5 +1,6 @@
 package io.weir.admin.views;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.weir.api.Cluster;
 import io.weir.api.ClusterNode;
 import io.weir.api.ClusterStatus;
@@ -117,33 +118,8 @@ public final class ClusterViews {
      * The synchronization state of one peer.
      *
      * @param factsDrawn whether this node has received the peer's health, circuit and drain states
-     * @param linked whether the replication link is up
-     * @param told whether the peer has all of this node's connections
-     * @param inSync whether all of the peer's connections are replicated here
-     * @param shadows the number of the peer's connections that are replicated here
-     * @param underwayBytes bytes sent to the peer and not yet acknowledged
-     * @param sentBytes bytes sent since the link came up
-     * @param receivedBytes bytes received since this node started
-     * @param restarts the number of full resynchronizations, in either direction
-     * @param repairs how often the peer resent some of its connections
-     * @param refused the peer's connections for which this node had no capacity
-     * @param kept the peer's connections that this node has taken over
-     * @param unknown the peer's connections whose target is not configured here
      */
-    record PeerView(
-            boolean factsDrawn,
-            boolean linked,
-            boolean told,
-            boolean inSync,
-            long shadows,
-            long underwayBytes,
-            long sentBytes,
-            long receivedBytes,
-            long restarts,
-            long repairs,
-            long refused,
-            long kept,
-            long unknown) {}
+    record PeerView(boolean factsDrawn, @JsonUnwrapped ReplicationStatus.Peer flows) {}
 
     private static final ReplicationStatus.Peer NO_PEER_DATA =
             new ReplicationStatus.Peer(false, false, false, 0, 0, 0, 0, 0, 0, 0, 0, 0);
@@ -241,20 +217,6 @@ public final class ClusterViews {
     }
 
     private static PeerView peerView(ClusterStatus status, NodeId node) {
-        ReplicationStatus.Peer peer = peer(status, node);
-        return new PeerView(
-                !status.facts().undrawn().contains(node),
-                peer.linked(),
-                peer.told(),
-                peer.inSync(),
-                peer.shadows(),
-                peer.underwayBytes(),
-                peer.sentBytes(),
-                peer.receivedBytes(),
-                peer.restarts(),
-                peer.repairs(),
-                peer.refused(),
-                peer.kept(),
-                peer.unknown());
+        return new PeerView(!status.facts().undrawn().contains(node), peer(status, node));
     }
 }

@@ -10,6 +10,7 @@ import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.MappedList;
 import io.weir.model.Settings.XdpMode;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 public final class Views {
@@ -32,13 +33,13 @@ public final class Views {
      */
     public record SourceRouteView(
             String source,
-            @ConfigShape("SourceRoute") ApiJson.Tree config,
+            @ConfigShape("SourceRoute") Map<String, Object> config,
             List<String> prefixes,
             List<TargetView> targets) {}
 
     /** @param config the route's configuration, in the format that POST accepts */
     public record SniRouteView(
-            String sniHostname, @ConfigShape("SniRoute") ApiJson.Tree config, List<TargetView> targets) {}
+            String sniHostname, @ConfigShape("SniRoute") Map<String, Object> config, List<TargetView> targets) {}
 
     /**
      * @param config the proxy's configuration, in the format that POST accepts
@@ -46,7 +47,7 @@ public final class Views {
      */
     public record ProxyView(
             String name,
-            @ConfigShape("Proxy") ApiJson.Tree config,
+            @ConfigShape("Proxy") Map<String, Object> config,
             List<TargetView> targets,
             List<SourceRouteView> sourceRoutes,
             List<SniRouteView> sniRoutes) {}
@@ -60,21 +61,20 @@ public final class Views {
     public static ProxyView of(ProxyStatus status) {
         return new ProxyView(
                 status.proxy().name(),
-                new ApiJson.Tree(ConfigTree.of(status.proxy())),
+                ConfigTree.of(status.proxy()),
                 targets(status.targets()),
                 MappedList.of(status.routes(), Views::of),
                 MappedList.of(status.sniRoutes(), Views::of));
     }
 
     public static SniRouteView of(SniRouteStatus status) {
-        return new SniRouteView(
-                status.route().hostname(), new ApiJson.Tree(ConfigTree.of(status.route())), targets(status.targets()));
+        return new SniRouteView(status.route().hostname(), ConfigTree.of(status.route()), targets(status.targets()));
     }
 
     public static SourceRouteView of(RouteStatus status) {
         return new SourceRouteView(
                 status.route().source().text(),
-                new ApiJson.Tree(ConfigTree.of(status.route())),
+                ConfigTree.of(status.route()),
                 status.prefixes().stream().map(Object::toString).toList(),
                 targets(status.targets()));
     }

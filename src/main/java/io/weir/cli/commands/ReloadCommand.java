@@ -76,8 +76,7 @@ final class ReloadCommand extends PrintingCommand {
     private List<Change> reloadByApi(NodeClient client) {
         List<Change> changes;
         try {
-            changes = ChangesPage.changes(
-                    ViewReader.read(client.post("reload"), ReloadView.class).changes());
+            changes = ViewReader.read(client.post("reload"), ReloadView.class).changes();
         } catch (CommandFailure failed) {
             reloadSent = !isUnreachableOrDenied(failed);
             throw failed;

@@ -1,6 +1,5 @@
 package io.weir.cli.render;
 
-import io.weir.admin.routes.ConfigRoutes.ChangeView;
 import io.weir.cli.CliJson;
 import io.weir.model.Change;
 import java.io.PrintWriter;
@@ -11,19 +10,10 @@ public final class ChangesPage {
 
     private ChangesPage() {}
 
-    public static List<Change> changes(List<ChangeView> views) {
-        return views.stream()
-                .map(view -> new Change(view.path(), view.before(), view.after(), view.needsRestart()))
-                .toList();
-    }
-
     public static void print(List<Change> changes, PrintWriter out, boolean json) {
         if (json) {
-            List<ChangeView> views = changes.stream()
-                    .map(change ->
-                            new ChangeView(change.path(), change.before(), change.after(), change.needsRestart()))
-                    .toList();
-            out.println(CliJson.write(Map.of("changes", views)));
+
+            out.println(CliJson.write(Map.of("changes", changes)));
             return;
         }
         if (changes.isEmpty()) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cli.render;
 
-import io.weir.admin.routes.ConfigRoutes.ChangeView;
 import io.weir.admin.routes.RevisionRoutes.DifferencesView;
 import io.weir.cli.ControlCharacters;
+import io.weir.model.Change;
 import io.weir.model.Plural;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
@@ -23,8 +23,7 @@ public record DifferencesPage(DifferencesView view) {
     public void print(PrintWriter out) {
         differences().forEach((other, changes) -> {
             out.println("this node -> " + other + ":");
-            ChangesPage.changes(changes)
-                    .forEach(change -> out.println("  " + ControlCharacters.replaceInLines(change.detailedLine())));
+            changes.forEach(change -> out.println("  " + ControlCharacters.replaceInLines(change.detailedLine())));
         });
         view.unknown()
                 .forEach(peer -> out.println(
@@ -38,8 +37,8 @@ public record DifferencesPage(DifferencesView view) {
         }
     }
 
-    private Map<String, List<ChangeView>> differences() {
-        Map<String, List<ChangeView>> all = new LinkedHashMap<>(view.peers());
+    private Map<String, List<Change>> differences() {
+        Map<String, List<Change>> all = new LinkedHashMap<>(view.peers());
         all.put("its own file", view.unsaved());
         all.values().removeIf(List::isEmpty);
         return all;

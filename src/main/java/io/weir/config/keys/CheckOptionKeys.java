@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.keys;
 
-import io.weir.config.schema.EnumKeywords;
 import io.weir.config.schema.HostName;
 import io.weir.config.schema.Keys;
+import io.weir.config.schema.Keyword;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Structure;
 import io.weir.model.CheckOptions;
@@ -122,9 +122,9 @@ final class CheckOptionKeys {
             if (keys.has(name) && !allowedTypes.contains(type)) {
                 keys.refuse(
                         name,
-                        "a check of :type :" + EnumKeywords.of(type) + " has none: write :type "
+                        "a check of :type :" + Keyword.nameOf(type) + " has none: write :type "
                                 + allowedTypes.stream()
-                                        .map(other -> ":" + EnumKeywords.of(other))
+                                        .map(other -> ":" + Keyword.nameOf(other))
                                         .collect(Collectors.joining(" or ")));
             }
         }
@@ -145,14 +145,13 @@ final class CheckOptionKeys {
     private static Kind<Payload> payload(List<Form> forms, String allowed) {
         Kind<Payload> map = Structure.<Payload>of(allowed, keys -> {
             List<Payload> found = new ArrayList<>();
-            forms.forEach(form -> keys.key(EnumKeywords.of(form), "")
+            forms.forEach(form -> keys.key(Keyword.nameOf(form), "")
                     .maybe(
                             text(form, allowed),
                             "another form",
                             payload -> Optional.of(payload).filter(_ -> payload.form() == form))
                     .ifPresent(found::add));
-            long written =
-                    forms.stream().map(EnumKeywords::of).filter(keys::has).count();
+            long written = forms.stream().map(Keyword::nameOf).filter(keys::has).count();
             return written == 1 ? found.stream().findFirst() : keys.refuse(allowed);
         });
         return Kind.orMap(text(Form.TEXT, allowed), map, payload -> payload.form() != Form.TEXT);

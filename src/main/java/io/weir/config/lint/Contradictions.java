@@ -3,7 +3,7 @@ package io.weir.config.lint;
 import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Lines;
 import io.weir.config.edn.Paths;
-import io.weir.config.schema.EnumKeywords;
+import io.weir.config.schema.Keyword;
 import io.weir.model.AdminApi;
 import io.weir.model.Contradiction;
 import io.weir.model.Contradiction.GroupPlace;
@@ -109,7 +109,7 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
             case Place.Vip(var address) -> address.toString();
             case Place.Interface(String name) -> "interface " + name;
         };
-        return place + " " + listener.portsText() + " " + EnumKeywords.of(listener.protocol());
+        return place + " " + listener.portsText() + " " + Keyword.nameOf(listener.protocol());
     }
 
     private static String name(Family family) {

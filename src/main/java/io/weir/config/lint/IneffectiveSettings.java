@@ -6,7 +6,7 @@ import io.weir.config.edn.Edn;
 import io.weir.config.edn.Lines;
 import io.weir.config.edn.Paths;
 import io.weir.config.schema.AddressText;
-import io.weir.config.schema.EnumKeywords;
+import io.weir.config.schema.Keyword;
 import io.weir.model.Announce;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
@@ -334,7 +334,7 @@ public final class IneffectiveSettings {
             if (!(lines.at(Paths.key(check, key)) instanceof Edn.Nil)) {
                 warn(
                         Paths.key(check, key),
-                        "a check of :type :" + EnumKeywords.of(type) + " has none: write :type :http");
+                        "a check of :type :" + Keyword.nameOf(type) + " has none: write :type :http");
             }
         }
     }

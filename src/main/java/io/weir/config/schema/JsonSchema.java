@@ -17,6 +17,11 @@ public final class JsonSchema {
         return schema;
     }
 
+    /** Returns the schema of an object that has no other properties. */
+    public static Map<String, Object> object(Map<String, Object> properties, List<String> required) {
+        return type("object", "properties", properties, "required", required, "additionalProperties", false);
+    }
+
     /** Builds a map from alternating names and values. It keeps their order, so that the document is reproducible. */
     public static Map<String, Object> inOrder(Object... entries) {
         Map<String, Object> map = new LinkedHashMap<>();

@@ -12,7 +12,9 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -151,11 +153,12 @@ public interface Kind<T> extends Reader<T> {
 
     /** Accepts a keyword that names one of the constants of an enum. */
     static <E extends Enum<E>> Kind<E> oneOf(Class<E> type) {
-        Map<String, E> words = EnumKeywords.of(type);
+        Map<String, E> words = new LinkedHashMap<>(); // error messages list the keywords in this order
+        EnumSet.allOf(type).forEach(constant -> words.put(Keyword.nameOf(constant), constant));
         String allowed = "write :" + String.join(" or :", words.keySet());
         return of(
                 value -> value.word().filter(words::containsKey).map(words::get).or(() -> value.refuseFor(allowed)),
-                Keyword::of,
+                constant -> new Keyword(Keyword.nameOf(constant)),
                 () -> JsonSchema.type("string", "enum", List.copyOf(words.keySet())));
     }
 

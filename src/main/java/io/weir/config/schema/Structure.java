@@ -90,8 +90,7 @@ public record Structure<R>(
         keys.forEach(key -> properties.put(key.name(), key.kind().schema()));
         List<String> required =
                 keys.stream().filter(Key::isRequired).map(Key::name).toList();
-        Map<String, Object> schema = JsonSchema.type(
-                "object", "properties", properties, "required", required, "additionalProperties", false);
+        Map<String, Object> schema = JsonSchema.object(properties, required);
         schema.putAll(rules);
         return schema;
     }
