@@ -15,6 +15,9 @@ public interface Balancer extends AutoCloseable {
      */
     void awaitPeers(int alive);
 
+    /** Removes the state that a power failure erases, but that the removal of the host's network namespace does not. */
+    default void loseKernelState() {}
+
     /** The ids of the load balancer's processes. */
     List<Long> processes();
 

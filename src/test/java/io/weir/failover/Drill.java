@@ -208,6 +208,7 @@ public final class Drill implements AutoCloseable {
                 Instant start = rack.cut(struck);
                 node.end();
                 rack.powerOff(struck);
+                node.balancer().loseKernelState();
                 yield start;
             }
         };

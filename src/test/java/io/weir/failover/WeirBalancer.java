@@ -214,6 +214,15 @@ public final class WeirBalancer implements Balancer {
         }
     }
 
+    /**
+     * Removes the pins and the files in /run. Closing sockets keep a removed namespace alive for minutes, so the pinned
+     * links would stay attached to its loopback interface, and the node would refuse to start in the new namespace.
+     */
+    @Override
+    public void loseKernelState() {
+        Leftovers.remove(String.valueOf(pins.getFileName()));
+    }
+
     @Override
     public List<Long> processes() {
         return daemon.filter(BackgroundProcess::isAlive)
