@@ -2,17 +2,31 @@ package io.weir.lab;
 
 import java.nio.file.Path;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 
-/** dnsmasq on a host's loopback address. It knows only the domain {@code test}, and forwards no queries. */
+/** Runs dnsmasq. It knows only the domain {@code test}, and forwards no queries. */
 final class Dnsmasq {
 
     private Dnsmasq() {}
 
-    /** Starts dnsmasq. {@code records} has one hosts file entry per line, such as {@code 10.0.0.1 web.site.test}. */
+    /**
+     * Starts dnsmasq on the host's loopback address. {@code records} has one hosts file entry per line, such as {@code
+     * 10.0.0.1 web.site.test}.
+     */
     static Program serve(Host host, String records) {
         String unique = Long.toString(ThreadLocalRandom.current().nextLong() >>> 1, 36);
         Path file = host.lab().write("records-" + unique, records);
-        Program server = host.start(
+        return start(
+                host,
+                "--addn-hosts=" + file,
+                "--cname=alias.site.test,web.site.test",
+                "--listen-address=127.0.0.1",
+                "--bind-interfaces");
+    }
+
+    /** Starts dnsmasq with more options. By default it has no records, and listens on all addresses. */
+    static Program start(Host host, String... options) {
+        Stream<String> common = Stream.of(
                 "dnsmasq",
                 "--keep-in-foreground",
                 "--conf-file=/dev/null",
@@ -21,11 +35,8 @@ final class Dnsmasq {
                 "--log-facility=-",
                 "--no-resolv",
                 "--no-hosts",
-                "--addn-hosts=" + file,
-                "--local=/test/",
-                "--cname=alias.site.test,web.site.test",
-                "--listen-address=127.0.0.1",
-                "--bind-interfaces");
+                "--local=/test/");
+        Program server = host.start(Stream.concat(common, Stream.of(options)).toArray(String[]::new));
         Await.until("dnsmasq listens", () -> host.run("ss -Hlun sport = :53").contains(":53"));
         return server;
     }

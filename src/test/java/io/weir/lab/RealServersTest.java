@@ -124,18 +124,7 @@ class RealServersTest {
 
     @Test
     void dns_check_passes_only_if_a_real_dnsmasq_server_answers_the_query() {
-        host.start(
-                        "dnsmasq",
-                        "--keep-in-foreground",
-                        "--conf-file=/dev/null",
-                        "--user=root",
-                        "--pid-file=",
-                        "--log-facility=-",
-                        "--no-resolv",
-                        "--no-hosts",
-                        "--local=/test/",
-                        "--host-record=web.test,10.0.0.1")
-                .await(line -> line.contains("started"));
+        Dnsmasq.start(host, "--host-record=web.test,10.0.0.1");
         passes(53, ":type :dns");
         passes(53, ":type :dns :query \"web.test\"");
         fails(53, ":type :dns :query \"none.test\"", "NXDOMAIN");
@@ -188,19 +177,11 @@ class RealServersTest {
         Nginx.serve(host);
         Nginx.Asset asset = Nginx.asset(site.lab(), "asset", 20);
         String longText = String.join(",", Collections.nCopies(12, "x".repeat(250)));
-        host.start(
-                        "dnsmasq",
-                        "--keep-in-foreground",
-                        "--conf-file=/dev/null",
-                        "--user=root",
-                        "--pid-file=",
-                        "--log-facility=-",
-                        "--no-resolv",
-                        "--no-hosts",
-                        "--edns-packet-max=4096",
-                        "--host-record=web.test,10.0.0.1",
-                        "--txt-record=long.test," + longText)
-                .await(line -> line.contains("started"));
+        Dnsmasq.start(
+                host,
+                "--edns-packet-max=4096",
+                "--host-record=web.test,10.0.0.1",
+                "--txt-record=long.test," + longText);
         Office.At server = new Office.At("10.80.1.2", "fd80:1::2").swapped();
         Weir weir = new Weir(site.balancer(), "weir");
         String proxies = Stream.of(53, 5432, Nginx.PORT)
