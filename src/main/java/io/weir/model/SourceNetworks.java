@@ -3,10 +3,11 @@ package io.weir.model;
 
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** The rules for {@link Settings#sourceNetworks}. */
-final class SourceNetworks {
+public final class SourceNetworks {
 
     /** A shorter prefix is most likely a typo, and announcing it would attract the traffic of many other hosts. */
     private static final int SHORTEST_V4 = 16;
@@ -14,6 +15,30 @@ final class SourceNetworks {
     private static final int SHORTEST_V6 = 48;
 
     private SourceNetworks() {}
+
+    /**
+     * Returns why a proxy's connections from this source address can be lost with BGP. The address must belong to one
+     * node, and replies to it must reach the other nodes when that node is gone.
+     */
+    public static Optional<String> risk(IpAddress address, Proxy proxy, Settings settings) {
+        if (proxy.sourceAddresses(settings).stream().noneMatch(listed -> listed.family() == address.family())) {
+            return Optional.of(
+                    "connections of " + proxy.name()
+                            + " end when routers send them to another node: write :source-addresses with an address that only this node has, in one of the :source-networks");
+        }
+        String subject = "the source address " + address + " of " + proxy.name();
+        if (proxy.listen().addresses().contains(address)
+                || (settings.revisions()
+                        && proxy.option(ProxyOption.SOURCE_ADDRESSES).isPresent())) {
+            return Optional.of(
+                    subject
+                            + " is the same on all nodes, so handshakes fail if the reply reaches another node: write a different address in each node's :settings, and none in the proxy");
+        }
+        return Optional.of(
+                        subject
+                                + " reaches only one node, so its connections end if that node dies: write :source-networks with an unused prefix, and give each node :source-addresses in it")
+                .filter(_ -> !settings.isInSourceNetwork(address));
+    }
 
     static void check(List<Cidr> networks) {
         Set<Cidr> seen = new HashSet<>();

@@ -114,6 +114,16 @@ abstract class FragmentationCases {
     }
 
     @Test
+    void explain_says_that_large_datagrams_are_fragmented() {
+        assertThat(new Console(office.balancer)
+                        .get("explain?udp=true&client=%s&vip=%s:%d"
+                                .formatted(Office.CLIENT.v4(), Site.VIP_V4, Direction.TO_THE_TARGET.port))
+                        .path("steps")
+                        .toString())
+                .contains("by narrow", "without DF that exceeds the next hop's MTU is fragmented");
+    }
+
+    @Test
     void a_sender_that_sets_df_still_learns_the_mtu() throws Exception {
         try (Visit visit = Visit.open(office.client, Site.VIP_V4, Direction.TO_THE_TARGET.bulkPort())) {
             visit.greet(new byte[10_000]);

@@ -4,6 +4,7 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.lab.Office.At;
 import io.weir.model.Endpoint;
 import java.io.IOException;
@@ -13,20 +14,24 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests {@code :per-datagram} with two more servers on the switch of the {@link Office} network. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class PerDatagramCases {
 
     private static final At ONE = new At("192.0.2.31", "2001:db8::31");
     private static final At TWO = new At("192.0.2.32", "2001:db8::32");
     private static final int SERVED = 8053;
     private static final int CLOSED = 8054;
-    private static final int RANDOM = 5310;
+    private static final int SCATTERED = 5310;
     private static final int TO_CLOSED = 5311;
     private static final int BY_FLOW = 5312;
 
@@ -75,7 +80,7 @@ abstract class PerDatagramCases {
         server("one", ONE);
         server("two", TWO);
         StringBuilder proxies = new StringBuilder()
-                .append(Way.FULL_NAT.proxies(RANDOM, SERVED, ":per-datagram true"))
+                .append(Way.FULL_NAT.proxies(SCATTERED, SERVED, ":per-datagram true"))
                 .append(Way.FULL_NAT.proxies(TO_CLOSED, CLOSED, ":per-datagram true"))
                 .append(Way.FULL_NAT.proxies(BY_FLOW, SERVED, ":algorithm :round-robin"));
         for (Way way : Way.values()) {
@@ -125,7 +130,59 @@ abstract class PerDatagramCases {
     @Test
     void the_default_algorithm_divides_the_datagrams_of_one_socket_too() throws IOException {
         for (String vip : Office.VIP.both()) {
-            assertThat(servers(office.client, vip, RANDOM, 60, 20)).containsOnly("one", "two");
+            assertThat(servers(office.client, vip, SCATTERED, 60, 20)).containsOnly("one", "two");
+        }
+    }
+
+    @Test
+    void explain_predicts_the_target_of_each_datagram() throws IOException {
+        Console console = new Console(office.balancer);
+        try (Datagrams udp = Datagrams.open(office.client, Site.VIP_V4, SCATTERED)) {
+            String question = "explain?udp=true&client=%s:%d&vip=%s:%d"
+                    .formatted(Office.CLIENT.v4(), udp.socket().getLocalPort(), Site.VIP_V4, SCATTERED);
+            for (int i = 0; i < 20; i++) {
+                JsonNode answer = console.get(question);
+                assertThat(answer.path("steps").toString()).contains("which gets the next datagram");
+                assertThat(answer.path("target").asText()).isEqualTo(target(udp.exchange(20)));
+            }
+        }
+    }
+
+    private static String target(String server) {
+        return (server.equals("one") ? ONE : TWO).v4() + ":" + SERVED;
+    }
+
+    /** Runs last, so that no other test takes the slower path of a trace. */
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void trace_shows_the_target_of_each_datagram_of_one_socket_and_each_answer() throws IOException {
+        int datagrams = 10;
+        String listener = Site.VIP_V4 + ":" + SCATTERED;
+        try (Datagrams udp = Datagrams.open(office.client, Site.VIP_V4, SCATTERED)) {
+            String client = Office.CLIENT.v4() + ":" + udp.socket().getLocalPort();
+            udp.exchange(20); // turns the fast path of XDP on, which must not hide the datagrams from the trace
+            Program trace = office.weir.start(
+                    List.of(), "trace", "--client", Office.CLIENT.v4(), "-n", String.valueOf(2 * datagrams));
+            trace.await(line -> line.contains("tracing"));
+            List<String> targets = new ArrayList<>();
+            while (targets.size() < datagrams) {
+                targets.add(target(udp.exchange(20)));
+            }
+            List<String> lines = trace.finish();
+
+            assertThat(targets).containsOnly(target("one"), target("two"));
+            assertThat(lines)
+                    .filteredOn(line -> line.contains(client + " > " + listener))
+                    .zipSatisfy(
+                            targets,
+                            (line, target) ->
+                                    assertThat(line).containsSubsequence(listener, "=>", "> " + target, "forwarded"));
+            assertThat(lines)
+                    .filteredOn(line -> line.contains(listener + " > " + client))
+                    .zipSatisfy(
+                            targets,
+                            (line, target) ->
+                                    assertThat(line).containsSubsequence(target + " >", "=>", client, "forwarded"));
         }
     }
 

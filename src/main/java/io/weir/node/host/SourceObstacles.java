@@ -7,8 +7,8 @@ import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
-import io.weir.model.ProxyOption;
 import io.weir.model.Settings;
+import io.weir.model.SourceNetworks;
 import io.weir.model.SourceUse;
 import io.weir.model.SourceUse.Origin;
 import java.util.Map;
@@ -153,7 +153,8 @@ record SourceObstacles(
         boolean isRouted = settings.bgp().enabled();
         Stream<String> routed = uses(proxy, targets)
                 .filter(_ -> hasPeer && isRouted)
-                .flatMap(use -> riskWithBgp(use, proxy).stream())
+                .map(use -> use.address().orElseThrow())
+                .flatMap(address -> SourceNetworks.risk(address, proxy, settings).or(() -> overlap(address)).stream())
                 .distinct();
         Stream<String> fixed = uses(proxy, targets)
                 .filter(use -> hasPeer
@@ -167,30 +168,8 @@ record SourceObstacles(
                 .flatMap(lines -> lines.map(Finding::warning));
     }
 
-    /**
-     * With BGP, a source address must belong to one node, and replies to it must reach the other nodes when that node
-     * is gone.
-     */
-    private Optional<String> riskWithBgp(SourceUse use, Proxy proxy) {
-        if (use.origin() != Origin.LISTED) {
-            return Optional.of(
-                    "connections of " + proxy.name()
-                            + " end when routers send them to another node: write :source-addresses with an address that only this node has, in one of the :source-networks");
-        }
-        IpAddress address = use.address().orElseThrow();
-        String subject = "the source address " + address + " of " + proxy.name();
-        if (proxy.listen().addresses().contains(address)
-                || (settings.revisions()
-                        && proxy.option(ProxyOption.SOURCE_ADDRESSES).isPresent())) {
-            return Optional.of(
-                    subject
-                            + " is the same on all nodes, so handshakes fail if the reply reaches another node: write a different address in each node's :settings, and none in the proxy");
-        }
-        if (!settings.isInSourceNetwork(address)) {
-            return Optional.of(
-                    subject
-                            + " reaches only this node, so its connections end if this node dies: write :source-networks with an unused prefix, and give each node :source-addresses in it");
-        }
+    /** Warns if the hosts of one of this host's networks would not send their packets for the address to a router. */
+    private Optional<String> overlap(IpAddress address) {
         return host.networks().stream()
                 .filter(link -> !link.equals(Cidr.of(link.address())))
                 .filter(link -> settings.sourceNetworks().stream()

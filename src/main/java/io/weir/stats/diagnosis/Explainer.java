@@ -10,13 +10,17 @@ import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress.Family;
+import io.weir.model.Mode;
 import io.weir.model.NodeId;
 import io.weir.model.OnIdle;
 import io.weir.model.Prefixes;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
+import io.weir.model.Settings;
+import io.weir.model.SourceNetworks;
 import io.weir.stats.Failure;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -99,7 +103,7 @@ final class Explainer {
             step("refused", reason + ": " + REFUSALS.getOrDefault(reason, "see /usr/share/doc/weir/docs/reasons.md"));
         } else {
             addPath(shares, proxy);
-            proxy.map(ProxyStatus::proxy).ifPresent(this::idleReset);
+            proxy.map(ProxyStatus::proxy).ifPresent(this::addLaterEvents);
         }
         failures.forEach(text -> step("lately", text));
         return new Explanation(
@@ -231,7 +235,10 @@ final class Explainer {
 
     private void addPath(List<Explanation.Share> shares, Optional<ProxyStatus> proxy) {
         String target = prediction.target().map(Flow.Peer::toString).orElse("");
+        boolean isPerDatagram =
+                proxy.filter(status -> isPerDatagram(status.proxy())).isPresent();
         boolean hasLimits = proxy.stream()
+                .filter(_ -> !isPerDatagram)
                 .flatMap(status -> status.proxy().groups())
                 .anyMatch(group -> group.targets().stream()
                         .anyMatch(member -> group.options(member).maxConnections() > 0));
@@ -252,7 +259,7 @@ final class Explainer {
                                         .filter(record -> !record.isClosed())
                                         .isPresent()
                                 ? ""
-                                : ", " + why(prediction.choice()) + nextDatagram(proxy)));
+                                : ", " + why(prediction.choice(), isPerDatagram)));
         step(
                 "source",
                 prediction
@@ -282,13 +289,8 @@ final class Explainer {
                 .ifPresent(reason -> step("refused", "at " + target + " by " + reason + ": " + REFUSALS.get(reason)));
     }
 
-    private String nextDatagram(Optional<ProxyStatus> proxy) {
-        boolean isPerDatagram = question.protocol() == Protocol.UDP
-                && proxy.filter(status -> status.proxy().option(ProxyOption.PER_DATAGRAM))
-                        .isPresent();
-        return isPerDatagram && prediction.choice() == Prediction.Choice.TURN
-                ? "; round robin advances with each datagram"
-                : "";
+    private boolean isPerDatagram(Proxy proxy) {
+        return question.protocol() == Protocol.UDP && proxy.option(ProxyOption.PER_DATAGRAM);
     }
 
     private String translation(Flow.Peer source) {
@@ -300,24 +302,39 @@ final class Explainer {
                 : "; packets are translated from IPv4 to IPv6";
     }
 
-    /** Adds the time after which {@code :on-idle :reset} ends the connection. */
-    private void idleReset(Proxy proxy) {
+    /** Adds what happens to a large datagram, to an idle connection, and when the connection's node dies. */
+    private void addLaterEvents(Proxy proxy) {
+        Settings settings = snapshot.settings().orElseThrow();
+        if (question.protocol() == Protocol.UDP
+                && question.client().family() == Family.V4
+                && proxy.option(ProxyOption.MODE) != Mode.NAT) {
+            step("size", "a datagram without DF that exceeds the next hop's MTU is fragmented");
+        }
         if (question.protocol() == Protocol.TCP && proxy.option(ProxyOption.ON_IDLE) == OnIdle.RESET) {
-            proxy.option(ProxyOption.CONNECTION_TIMEOUT)
-                    .or(() -> snapshot.settings()
-                            .map(settings -> settings.timeouts().established()))
-                    .ifPresent(timeout ->
-                            step("idle", "both ends are reset after " + timeout.toSeconds() + " s without a packet"));
+            Duration timeout = proxy.option(ProxyOption.CONNECTION_TIMEOUT)
+                    .orElse(settings.timeouts().established());
+            step("idle", "both ends are reset after " + timeout.toSeconds() + " s without a packet");
+        }
+        if (settings.bgp().enabled() && settings.control().cluster().enabled() && !isPerDatagram(proxy)) {
+            prediction
+                    .source()
+                    .ifPresent(
+                            source -> step(
+                                    "failover",
+                                    SourceNetworks.risk(source.address(), proxy, settings)
+                                            .orElse(
+                                                    source.address()
+                                                            + " lies in :source-networks, so the other nodes continue the connection if its node dies")));
         }
     }
 
-    private static String why(Prediction.Choice choice) {
+    private static String why(Prediction.Choice choice, boolean isPerDatagram) {
         return switch (choice) {
             case HASH -> "by the hash of addresses and ports";
             case CLIENT -> "by the hash of the client's address";
             case STORED -> "where this client is stored";
-            case TURN -> "which is next in the round robin";
-            case DATAGRAM -> "at random for each datagram, so the next one may go to another target";
+            case TURN -> "which is next in the round robin" + (isPerDatagram ? "; each datagram advances it" : "");
+            case DATAGRAM -> "which gets the next datagram; a counter scatters the datagrams by weight";
             case RECORD -> "which the last connection from this port used";
             case LOAD -> "which has the fewest connections for its weight now";
         };

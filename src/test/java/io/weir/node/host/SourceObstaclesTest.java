@@ -192,8 +192,8 @@ class SourceObstaclesTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             ''                             | ''                                                                 | end when routers send them to another node
-            ''                             | :source-addresses ["192.0.2.251"]                                  | end if this node dies
-            ''                             | :source-addresses ["10.9.1.1"] :source-networks ["10.9.0.0/28"]    | end if this node dies
+            ''                             | :source-addresses ["192.0.2.251"]                                  | end if that node dies
+            ''                             | :source-addresses ["10.9.1.1"] :source-networks ["10.9.0.0/28"]    | end if that node dies
             ''                             | :source-addresses ["192.0.2.81"] :source-networks ["192.0.2.80/28"] | overlaps 192.0.2.0/24
             ''                             | :source-addresses ["192.0.3.1"] :source-networks ["192.0.0.0/22"]  | overlaps 192.0.2.0/24
             ''                             | :source-addresses ["192.0.2.80"]                                   | is the same on all nodes
