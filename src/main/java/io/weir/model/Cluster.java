@@ -129,19 +129,7 @@ public record Cluster(
 
     /** Returns a copy that refuses peers whose version has no forward secrecy. */
     public Cluster withForwardSecrecy() {
-        return new Cluster(
-                enabled,
-                nodeId,
-                bindAddress,
-                bindPort,
-                advertiseAddress,
-                seeds,
-                gossip,
-                detection,
-                sync,
-                keyringFile,
-                insecure,
-                true);
+return copy(bindAddress, seeds, true);
     }
 
     /** Whether this node replicates its connections to peers. */
@@ -169,34 +157,15 @@ public record Cluster(
 
     /** Returns a copy with the given bind address. If it is empty, the node detects the address from the seeds. */
     public Cluster withBindAddress(Optional<IpAddress> address) {
-        return new Cluster(
-                enabled,
-                nodeId,
-                address.orElse(DEFAULT.bindAddress),
-                bindPort,
-                advertiseAddress,
-                AnnotatedList.of(seeds, address.isEmpty() ? Binding.AUTO : Binding.AS_WRITTEN, Binding.AS_WRITTEN),
-                gossip,
-                detection,
-                sync,
-                keyringFile,
-                insecure,
-                requireForwardSecrecy);
+Binding binding = address.isEmpty() ? Binding.AUTO : Binding.AS_WRITTEN;
+return copy(address.orElse(DEFAULT.bindAddress), AnnotatedList.of(seeds, binding, Binding.AS_WRITTEN), requireForwardSecrecy);
     }
 
-    Cluster withSeeds(List<Seed> others) {
-        return new Cluster(
-                enabled,
-                nodeId,
-                bindAddress,
-                bindPort,
-                advertiseAddress,
-                others,
-                gossip,
-                detection,
-                sync,
-                keyringFile,
-                insecure,
-                requireForwardSecrecy);
-    }
+Cluster withSeeds(List<Seed> others) {
+return copy(bindAddress, others, requireForwardSecrecy);
+}
+
+private Cluster copy(IpAddress bind, List<Seed> peers, boolean secrecy) {
+return new Cluster(enabled, nodeId, bind, bindPort, advertiseAddress, peers, gossip, detection, sync, keyringFile, insecure, secrecy);
+}
 }

@@ -139,33 +139,15 @@ public record ControlPlane(
             Cluster.DEFAULT,
             Optional.empty());
 
-    public ControlPlane withRateLimits(RateLimits other) {
-        return new ControlPlane(
-                health,
-                drains,
-                loadBalancing,
-                other,
-                metrics,
-                adminApi,
-                accessLog,
-                dnsCache,
-                circuitBreaker,
-                cluster,
-                vrrpNotifyFifo);
-    }
+public ControlPlane withRateLimits(RateLimits other) {
+return copy(other, cluster);
+}
 
-    ControlPlane withCluster(Cluster other) {
-        return new ControlPlane(
-                health,
-                drains,
-                loadBalancing,
-                rateLimits,
-                metrics,
-                adminApi,
-                accessLog,
-                dnsCache,
-                circuitBreaker,
-                other,
-                vrrpNotifyFifo);
-    }
+ControlPlane withCluster(Cluster other) {
+return copy(rateLimits, other);
+}
+
+private ControlPlane copy(RateLimits limits, Cluster peers) {
+return new ControlPlane(health, drains, loadBalancing, limits, metrics, adminApi, accessLog, dnsCache, circuitBreaker, peers, vrrpNotifyFifo);
+}
 }

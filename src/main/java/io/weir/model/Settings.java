@@ -1,5 +1,6 @@
 package io.weir.model;
 
+import java.util.function.Consumer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -111,115 +112,35 @@ public record Settings(
     }
 
     public Settings withStatsEnabled(boolean enabled) {
-        return new Settings(
-                enabled,
-                timeouts,
-                maxConnections,
-                xdpMode,
-                replyInterfaces,
-                routeLocalnet,
-                pinPath,
-                onStop,
-                guards,
-                control);
+        return changed(copy -> copy.statsEnabled = enabled);
     }
 
     public Settings withTimeouts(Timeouts other) {
-        return new Settings(
-                statsEnabled,
-                other,
-                maxConnections,
-                xdpMode,
-                replyInterfaces,
-                routeLocalnet,
-                pinPath,
-                onStop,
-                guards,
-                control);
+        return changed(copy -> copy.timeouts = other);
     }
 
     public Settings withMaxConnections(int connections) {
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                connections,
-                xdpMode,
-                replyInterfaces,
-                routeLocalnet,
-                pinPath,
-                onStop,
-                guards,
-                control);
+        return changed(copy -> copy.maxConnections = connections);
     }
 
     public Settings withXdpMode(XdpMode mode) {
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                maxConnections,
-                mode,
-                replyInterfaces,
-                routeLocalnet,
-                pinPath,
-                onStop,
-                guards,
-                control);
+        return changed(copy -> copy.xdpMode = mode);
     }
 
     public Settings withReplyInterfaces(Optional<List<String>> names) {
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                maxConnections,
-                xdpMode,
-                names,
-                routeLocalnet,
-                pinPath,
-                onStop,
-                guards,
-                control);
+        return changed(copy -> copy.replyInterfaces = names);
     }
 
     public Settings withRouteLocalnet(Optional<Boolean> set) {
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                maxConnections,
-                xdpMode,
-                replyInterfaces,
-                set,
-                pinPath,
-                onStop,
-                guards,
-                control);
+        return changed(copy -> copy.routeLocalnet = set);
     }
 
     public Settings withPinPath(Path path) {
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                maxConnections,
-                xdpMode,
-                replyInterfaces,
-                routeLocalnet,
-                path,
-                onStop,
-                guards,
-                control);
+        return changed(copy -> copy.pinPath = path);
     }
 
     public Settings withOnStop(OnStop action) {
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                maxConnections,
-                xdpMode,
-                replyInterfaces,
-                routeLocalnet,
-                pinPath,
-                action,
-                guards,
-                control);
+        return changed(copy -> copy.onStop = action);
     }
 
     public Settings withControl(ControlPlane other) {
@@ -310,32 +231,32 @@ public record Settings(
         Cluster cluster = plain.cluster();
         ControlPlane other =
                 plain.withCluster(cluster.withSeeds(AnnotatedList.of(cluster.seeds(), hidden, Hidden.NONE)));
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                maxConnections,
-                xdpMode,
-                replyInterfaces,
-                routeLocalnet,
-                pinPath,
-                onStop,
-                guards,
-                other);
+        return changed(copy -> copy.control = other);
     }
 
     public Settings withGuards(Guards other) {
-        return new Settings(
-                statsEnabled,
-                timeouts,
-                maxConnections,
-                xdpMode,
-                replyInterfaces,
-                routeLocalnet,
-                pinPath,
-                onStop,
-                other,
-                control);
+        return changed(copy -> copy.guards = other);
     }
+
+    /** A mutable copy of the components, so that a {@code with} method names only the one that it changes. */
+    private final class Copy {
+boolean statsEnabled = Settings.this.statsEnabled;
+Timeouts timeouts = Settings.this.timeouts;
+int maxConnections = Settings.this.maxConnections;
+XdpMode xdpMode = Settings.this.xdpMode;
+Optional<List<String>> replyInterfaces = Settings.this.replyInterfaces;
+Optional<Boolean> routeLocalnet = Settings.this.routeLocalnet;
+Path pinPath = Settings.this.pinPath;
+OnStop onStop = Settings.this.onStop;
+Guards guards = Settings.this.guards;
+ControlPlane control = Settings.this.control;
+}
+
+private Settings changed(Consumer<Copy> change) {
+Copy copy = new Copy();
+change.accept(copy);
+return new Settings(copy.statsEnabled, copy.timeouts, copy.maxConnections, copy.xdpMode, copy.replyInterfaces, copy.routeLocalnet, copy.pinPath, copy.onStop, copy.guards, copy.control);
+}
 
     @Override
     public boolean equals(Object other) {
