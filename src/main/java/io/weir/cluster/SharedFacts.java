@@ -1,5 +1,6 @@
 package io.weir.cluster;
 
+import java.util.stream.Collectors;
 import io.weir.cluster.facts.ClockReading;
 import io.weir.cluster.facts.EngineFactListener;
 import io.weir.cluster.facts.FactExchange;
@@ -179,9 +180,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
             return;
         }
         seen = snapshot.proxies();
-        Set<ProxyTarget> targets = new HashSet<>();
-        seen.forEach(proxy -> proxy.endpoints()
-                .forEach(endpoint -> targets.add(new ProxyTarget(proxy.proxy().name(), endpoint))));
+        Set<ProxyTarget> targets = seen.stream().flatMap(ProxyStatus::proxyTargets).collect(Collectors.toSet());
         runLocked(() -> exchange.configured(targets, readClock()));
     }
 

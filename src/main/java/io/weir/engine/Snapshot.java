@@ -1,5 +1,6 @@
 package io.weir.engine;
 
+import io.weir.model.ProxyTarget;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
@@ -110,6 +111,11 @@ public record Snapshot(
         public Stream<Endpoint> endpoints() {
             return allTargets().flatMap(target -> target.endpoint().stream()).distinct();
         }
+
+/** Returns each of the {@link #endpoints} together with the proxy's name. */
+public Stream<ProxyTarget> proxyTargets() {
+return endpoints().map(endpoint -> new ProxyTarget(proxy.name(), endpoint));
+}
     }
 
     /** A source route with its targets. A route for a host name has one prefix for each of the name's addresses. */

@@ -54,8 +54,7 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
                                 .contains(vip))
                 .forEach(vip -> found.add("a target drops a tunnel's packets from " + vip
                         + ", which is its own address too: take it out of :source-addresses"));
-        proxy.groups()
-                .flatMap(group -> group.targets().stream())
+        proxy.targets()
                 .map(Target::destination)
                 .filter(target -> target.port() != 0
                         && !proxy.listen().ports().equals(List.of(new PortRange(target.port(), target.port()))))

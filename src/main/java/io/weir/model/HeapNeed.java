@@ -81,8 +81,7 @@ public final class HeapNeed {
 
     /** Estimates the heap bytes that one proxy adds. */
     public static long of(Proxy proxy, Settings settings) {
-        long endpoints = proxy.groups()
-                .flatMap(group -> group.targets().stream())
+        long endpoints = proxy.targets()
                 .map(Target::destination)
                 .distinct()
                 .count();

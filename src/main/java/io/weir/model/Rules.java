@@ -93,9 +93,6 @@ public final class Rules {
                 && one.listen().hasPorts() == other.listen().hasPorts();
     }
 
-    private static Optional<Family> vip(Proxy proxy) {
-        return proxy.listen().family();
-    }
 
     private void parts(int number, Proxy proxy, Optional<Proxy> known) {
         hasPorts = proxy.listen().hasPorts();
@@ -112,9 +109,9 @@ public final class Rules {
                             .toList());
         }
         int[] positions = Alignment.of(known.map(Proxy::sourceRoutes).orElse(List.of()), proxy.sourceRoutes());
-        sourceRoutes(number, proxy.sourceRoutes(), positions, vip(proxy));
+        sourceRoutes(number, proxy.sourceRoutes(), positions, proxy.listen().family());
         int[] named = Alignment.of(known.map(Proxy::sniRoutes).orElse(List.of()), proxy.sniRoutes());
-        sniRoutes(number, proxy.sniRoutes(), named, vip(proxy));
+        sniRoutes(number, proxy.sniRoutes(), named, proxy.listen().family());
     }
 
     private void name(int proxy, String name) {
@@ -262,7 +259,7 @@ public final class Rules {
             int number = i;
             Proxy proxy = proxies.get(i);
             if (proxy.listen().hasPorts() && proxy.isChecked(settings)) {
-                withoutPort(proxy)
+                proxy.targets().filter(target -> target.destination().port() == 0)
                         .filter(target -> lacksPort(target.healthCheck().orElse(proxy.healthDefaults(settings))))
                         .forEach(target -> found.accept(new NoPort(number, target.destination(), NoPort.Why.CHECKED)));
             }
@@ -273,9 +270,4 @@ public final class Rules {
         return check.needsPort() && check.port().isEmpty();
     }
 
-    private static Stream<Target> withoutPort(Proxy proxy) {
-        return proxy.groups()
-                .flatMap(group -> group.targets().stream())
-                .filter(target -> target.destination().port() == 0);
-    }
 }

@@ -1,5 +1,6 @@
 package io.weir.admin.routes;
 
+import io.weir.engine.Snapshot;
 import io.weir.admin.ManagedNode;
 import io.weir.api.Stats;
 import io.weir.api.Stats.TargetTraffic;
@@ -84,8 +85,7 @@ public record TrafficRoutes(ManagedNode node) {
                 traffic.opened().values().stream().mapToLong(Long::longValue).sum(),
                 view(traffic.sum()),
                 node.operations().status().proxies().stream()
-                        .flatMap(proxy -> proxy.endpoints()
-                                .map(endpoint -> new ProxyTarget(proxy.proxy().name(), endpoint)))
+                        .flatMap(Snapshot.ProxyStatus::proxyTargets)
                         .map(target -> new TargetTrafficView(
                                 target.proxy(),
                                 target.endpoint().toString(),

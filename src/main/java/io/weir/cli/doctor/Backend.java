@@ -25,8 +25,7 @@ record Backend(Endpoint endpoint, Proxy proxy) {
     /** Returns the targets that are configured by IP address, without duplicates. */
     static List<Backend> of(Desired desired) {
         return desired.proxies().stream()
-                .flatMap(proxy -> proxy.groups()
-                        .flatMap(group -> group.targets().stream())
+                .flatMap(proxy -> proxy.targets()
                         .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
                                 ? Stream.of(new Backend(fixed.endpoint().orPort(checkedPort(target, proxy)), proxy))
                                 : Stream.<Backend>of()))

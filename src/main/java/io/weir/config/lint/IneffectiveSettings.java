@@ -129,8 +129,7 @@ public final class IneffectiveSettings {
         if (!proxy.isChecked(desired.settings())) {
             unused(path, "without a :health-check", "notify");
         } else if (!hasTcp
-                && proxy.groups()
-                        .flatMap(group -> group.targets().stream())
+                && proxy.targets()
                         .map(target -> target.healthCheck().orElse(proxy.healthDefaults(desired.settings())))
                         .anyMatch(check -> check.needsPort()
                                 && !Set.of(HealthCheck.Type.UDP, HealthCheck.Type.DNS)
@@ -193,8 +192,7 @@ public final class IneffectiveSettings {
         if (takesLoopback
                 && proxy.option(ProxyOption.MODE) == Mode.NAT
                 && !proxy.translatesSource()
-                && !proxy.groups()
-                        .flatMap(group -> group.targets().stream())
+                && !proxy.targets()
                         .allMatch(IneffectiveSettings::isLoopback)) {
             warn(
                     Paths.key(path, hasKey ? "local-clients" : "listen"),

@@ -26,8 +26,7 @@ public record BackendDraft(
      * host name is assumed to use the same address family as the VIP.
      */
     public static Optional<BackendDraft> of(Proxy proxy, TunnelPath path) {
-        List<Family> tunnels = proxy.groups()
-                .flatMap(group -> group.targets().stream())
+        List<Family> tunnels = proxy.targets()
                 .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
                         ? Stream.of(fixed.endpoint().address())
                         : proxy.listen().addresses().stream())

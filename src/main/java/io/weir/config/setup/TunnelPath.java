@@ -59,8 +59,7 @@ public record TunnelPath(List<Cidr> senders, int mtu) {
 
     private static List<NetworkInterface> linksToTargets(Proxy proxy) throws SocketException {
         List<NetworkInterface> links = new ArrayList<>();
-        for (Optional<IpAddress> source : proxy.groups()
-                .flatMap(group -> group.targets().stream())
+        for (Optional<IpAddress> source : proxy.targets()
                 .map(target -> sourceTowards(target.destination()))
                 .distinct()
                 .toList()) {

@@ -100,7 +100,7 @@ final class HealthFold {
         Set<ProxyTarget> seen = new HashSet<>(); // a target in several groups uses the first group's health check
         for (Proxy proxy : desired.proxies()) {
             if (proxies.contains(proxy.name()) && proxy.isChecked(desired.settings())) {
-                proxy.groups().flatMap(group -> group.targets().stream()).forEach(target -> {
+                proxy.targets().forEach(target -> {
                     boolean isChecked = target.healthCheck()
                                     .orElse(proxy.healthDefaults(desired.settings()))
                                     .type()

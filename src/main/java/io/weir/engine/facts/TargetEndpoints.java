@@ -37,16 +37,11 @@ public final class TargetEndpoints {
     static Stream<Endpoint> former(Proxy proxy, Observed observed) {
         return observed.former().isEmpty()
                 ? Stream.of()
-                : proxy.groups()
-                        .flatMap(group -> group.targets().stream())
-                        .flatMap(target -> target.destination() instanceof Destination.Named named
-                                ? endpoints(named, observed.former()).stream()
-                                : Stream.of());
+                : proxy.names().flatMap(named -> endpoints(named, observed.former()).stream());
     }
 
     public static Stream<Endpoint> endpoints(Proxy proxy, Observed observed) {
-        return proxy.groups()
-                .flatMap(group -> group.targets().stream())
+        return proxy.targets()
                 .flatMap(target -> endpoints(target, observed).stream())
                 .distinct();
     }

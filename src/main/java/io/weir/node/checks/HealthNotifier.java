@@ -68,9 +68,8 @@ public final class HealthNotifier {
         State state = engine.state();
         for (Snapshot.ProxyStatus status : seen.proxies()) {
             if (status.proxy().option(ProxyOption.NOTIFY).isPresent()) {
-                for (Endpoint endpoint : status.endpoints().toList()) {
-                    notifyIfChanged(
-                            status.proxy(), new ProxyTarget(status.proxy().name(), endpoint), state);
+                for (ProxyTarget target : status.proxyTargets().toList()) {
+notifyIfChanged(status.proxy(), target, state);
                 }
             }
         }

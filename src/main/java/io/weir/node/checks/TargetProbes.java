@@ -103,8 +103,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         }
         CheckResults results = engine.state().checks();
         hasFirstResults = engine.snapshot().proxies().stream()
-                .flatMap(status -> status.endpoints()
-                        .map(endpoint -> new ProxyTarget(status.proxy().name(), endpoint)))
+                .flatMap(Snapshot.ProxyStatus::proxyTargets)
                 .noneMatch(results::awaitsFirstCheck);
         return hasFirstResults ? Optional.empty() : Optional.of("the first health checks have no results yet");
     }

@@ -158,8 +158,7 @@ public final class HostObstacles {
 
     /** Returns the targets that are configured by IP address, not by host name. */
     public static Set<Endpoint> fixedTargets(Proxy proxy) {
-        return proxy.groups()
-                .flatMap(group -> group.targets().stream())
+        return proxy.targets()
                 .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
                         ? Stream.of(fixed.endpoint())
                         : Stream.of())

@@ -34,8 +34,7 @@ record EngineCircuits(Engine engine, Commands commands) implements Circuits {
                         .flatMap(settings -> settings.control().circuitBreaker()))
                 .map(CircuitBreaker::enabled)
                 .orElse(false);
-        return proxy.endpoints()
-                .map(endpoint -> new ProxyTarget(proxy.proxy().name(), endpoint))
+        return proxy.proxyTargets()
                 .map(target -> report(target, enabled, snapshot.conditions().circuit(target)));
     }
 

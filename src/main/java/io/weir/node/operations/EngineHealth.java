@@ -50,8 +50,7 @@ record EngineHealth(Engine engine, Commands commands, Probes probes) implements 
 
     private List<TargetHealth> reports(Snapshot snapshot, Stream<ProxyStatus> proxies) {
         Map<ProxyTarget, HealthProber.Standing> checks = probes.standings();
-        return proxies.flatMap(proxy -> proxy.endpoints()
-                        .map(endpoint -> new ProxyTarget(proxy.proxy().name(), endpoint)))
+        return proxies.flatMap(ProxyStatus::proxyTargets)
                 .map(target -> report(target, snapshot, Optional.ofNullable(checks.get(target))))
                 .toList();
     }

@@ -167,8 +167,7 @@ final class RevisionRunner implements Runner {
         for (Snapshot.ProxyStatus status : engine.status().proxies()) {
             Set<Destination> kept = Stream.ofNullable(
                             nextProxies.get(status.proxy().name()))
-                    .flatMap(Proxy::groups)
-                    .flatMap(group -> group.targets().stream())
+                    .flatMap(Proxy::targets)
                     .map(Target::destination)
                     .collect(Collectors.toSet());
             status.allTargets()
