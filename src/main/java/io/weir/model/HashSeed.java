@@ -25,16 +25,10 @@ public record HashSeed(String text) {
         public static final HashKey NONE = new HashKey(0, 0);
     }
 
-    public HashKey key() {
-        try {
-            ByteBuffer digest = ByteBuffer.wrap(
-                            MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)))
-                    .order(ByteOrder.LITTLE_ENDIAN);
-            return new HashKey(digest.getLong(), digest.getLong());
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java has no SHA-256", e);
-        }
-    }
+public HashKey key() {
+ByteBuffer digest = ByteBuffer.wrap(Hashes.sha256(text)).order(ByteOrder.LITTLE_ENDIAN);
+return new HashKey(digest.getLong(), digest.getLong());
+}
 
     /** Omits the secret, because settings are written to the log. */
     @Override

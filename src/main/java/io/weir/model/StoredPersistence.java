@@ -30,8 +30,6 @@ public record StoredPersistence(Duration timeout, int prefixV4, int prefixV6, Op
      * Returns the id under which a proxy's clients are stored in the persistence table. All nodes compute the same id.
      */
     public int groupNumber(String proxy) {
-        CRC32 checksum = new CRC32();
-        checksum.update(group.orElse(proxy).getBytes(StandardCharsets.UTF_8));
-        return (int) checksum.getValue();
+        return (int) Hashes.crc32(group.orElse(proxy));
     }
 }

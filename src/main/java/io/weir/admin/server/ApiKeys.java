@@ -1,5 +1,6 @@
 package io.weir.admin.server;
 
+import io.weir.model.Hashes;
 import io.weir.model.AdminApi;
 import io.weir.model.KeyFile;
 import io.weir.model.UnusableFileException;
@@ -85,10 +86,6 @@ final class ApiKeys {
     }
 
     static byte[] digest(String key) {
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(key.getBytes(StandardCharsets.UTF_8));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
+        return Hashes.sha256(key);
     }
 }

@@ -1,5 +1,6 @@
 package io.weir.cluster.link;
 
+import io.weir.model.Hashes;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 
@@ -9,14 +10,10 @@ import java.security.MessageDigest;
  */
 final class Transcript {
 
-    private final MessageDigest digest;
+    private final MessageDigest digest = Hashes.sha256();
 
     Transcript(Hello hello, Reply reply) {
-        try {
-            digest = MessageDigest.getInstance("SHA-256");
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java runtime does not support SHA-256", e);
-        }
+        
         digest.update(hello.bytes());
         digest.update(reply.bytes());
     }

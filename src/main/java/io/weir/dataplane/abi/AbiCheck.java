@@ -1,5 +1,6 @@
 package io.weir.dataplane.abi;
 
+import io.weir.model.Hashes;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.bpf.Btf;
 import java.nio.charset.StandardCharsets;
@@ -91,11 +92,6 @@ public final class AbiCheck {
     }
 
     private static String hash(String text) {
-        try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(digest, 0, 6);
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new AssertionError(impossible);
-        }
+        return HexFormat.of().formatHex(Hashes.sha256(text), 0, 6);
     }
 }

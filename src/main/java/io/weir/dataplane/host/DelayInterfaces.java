@@ -1,5 +1,6 @@
 package io.weir.dataplane.host;
 
+import io.weir.model.Hashes;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.RateLimitedVeth;
 import java.nio.charset.StandardCharsets;
@@ -69,8 +70,6 @@ public enum DelayInterfaces {
 
     /** Builds an interface name that is unique to the data path, within the kernel's limit of 15 characters. */
     private static String name(HostRecord record, int number) {
-        CRC32 path = new CRC32();
-        path.update(record.pinPath().toString().getBytes(StandardCharsets.UTF_8));
-        return "weir-%08x-".formatted(path.getValue()) + number;
+        return "weir-%08x-".formatted(Hashes.crc32(record.pinPath().toString())) + number;
     }
 }

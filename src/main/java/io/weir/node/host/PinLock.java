@@ -1,5 +1,6 @@
 package io.weir.node.host;
 
+import io.weir.model.Hashes;
 import io.weir.linux.bpf.Pins;
 import io.weir.linux.files.LockFile;
 import io.weir.linux.files.OwnFiles;
@@ -88,9 +89,7 @@ public final class PinLock implements AutoCloseable {
 
     /** A hash of the pin path. It selects the byte in the lock file, and is part of the {@link RuntimeFile} names. */
     public static long position(Path pinPath) {
-        CRC32 hash = new CRC32();
-        hash.update(Pins.canonical(pinPath).toString().getBytes(StandardCharsets.UTF_8));
-        return hash.getValue();
+        return Hashes.crc32(Pins.canonical(pinPath).toString());
     }
 
     @Override
