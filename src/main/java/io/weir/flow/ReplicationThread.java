@@ -1,5 +1,6 @@
 package io.weir.flow;
 
+import io.weir.model.Interrupts;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import java.security.SecureRandom;
@@ -251,10 +252,6 @@ public final class ReplicationThread implements Replication, AutoCloseable {
     public void close() {
         closed = true;
         LockSupport.unpark(thread);
-        try {
-            thread.join();
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        Interrupts.await(thread::join);
     }
 }

@@ -1,5 +1,6 @@
 package io.weir.stats;
 
+import io.weir.model.Interrupts;
 import io.weir.linux.files.UntrustedFileException;
 import io.weir.model.AccessLog;
 import io.weir.model.Heap;
@@ -227,14 +228,10 @@ final class AccessLogWriter implements AutoCloseable {
         subscription.close();
         failedOnes.close();
         stop.countDown(); // do not interrupt the thread: that would close the file in the middle of a line
-        try {
-            thread.join();
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            return; // skip the final write, because the thread may still be writing
-        }
-        finish();
-        file.close();
+        if (Interrupts.await(thread::join)) { // otherwise the thread may still be writing
+finish();
+file.close();
+}
     }
 
     /** Tries once to write the remaining lines. If that fails, they are lost. */

@@ -1,5 +1,6 @@
 package io.weir.stats;
 
+import io.weir.model.Interrupts;
 import io.weir.model.Endpoint;
 import io.weir.model.Feed;
 import io.weir.model.Flow;
@@ -169,13 +170,9 @@ public final class FlowStream implements AutoCloseable {
     public void close() {
         closed = true;
         LockSupport.unpark(thread);
-        try {
-            thread.join();
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            return; // keep the event source open, because the reader thread may still be using it
-        }
-        source.close();
+        if (Interrupts.await(thread::join)) { // otherwise the reader thread may still be using the event source
+source.close();
+}
     }
 
     /**

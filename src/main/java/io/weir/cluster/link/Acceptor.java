@@ -1,5 +1,6 @@
 package io.weir.cluster.link;
 
+import io.weir.model.Interrupts;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -63,7 +64,7 @@ final class Acceptor implements AutoCloseable {
                 return;
             } catch (IOException noDescriptors) {
                 LOG.warn("cluster: cannot accept a connection: {}", noDescriptors.getMessage());
-                pause();
+                Interrupts.await(() -> Thread.sleep(NO_DESCRIPTORS_MILLIS));
             }
         }
     }
@@ -91,13 +92,6 @@ final class Acceptor implements AutoCloseable {
         return queued;
     }
 
-    private static void pause() {
-        try {
-            Thread.sleep(NO_DESCRIPTORS_MILLIS);
-        } catch (InterruptedException ended) {
-            Thread.currentThread().interrupt();
-        }
-    }
 
     /**
      * Registers a connection, then starts its thread. This preserves the accept order, which matters because the oldest
@@ -206,12 +200,6 @@ final class Acceptor implements AutoCloseable {
     public void close() throws IOException {
         server.close();
         connections.values().forEach(AcceptedConnection::end);
-        try {
-            if (accepting.isPresent()) {
-                accepting.get().join(CLOSE_TIMEOUT);
-            }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        accepting.ifPresent(thread -> Interrupts.await(() -> thread.join(CLOSE_TIMEOUT)));
     }
 }

@@ -1,5 +1,6 @@
 package io.weir.dataplane.flows;
 
+import io.weir.model.Interrupts;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.MapShape;
@@ -105,12 +106,6 @@ public final class ShadowTargets implements AutoCloseable {
         synchronized (this) {
             last = walk;
         }
-        last.ifPresent(thread -> {
-            try {
-                thread.join();
-            } catch (InterruptedException interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        });
+        last.ifPresent(thread -> Interrupts.await(thread::join));
     }
 }

@@ -1,5 +1,6 @@
 package io.weir.engine.loop;
 
+import io.weir.model.Interrupts;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.Notice;
 import io.weir.engine.RefusedException;
@@ -171,14 +172,7 @@ public final class Engine implements AutoCloseable {
         synchronized (this) {
             running = thread;
         }
-        running.filter(loop -> loop != Thread.currentThread()).ifPresent(Engine::join);
+        running.filter(loop -> loop != Thread.currentThread()).ifPresent(loop -> Interrupts.await(loop::join));
     }
 
-    private static void join(Thread loop) {
-        try {
-            loop.join();
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
-    }
 }

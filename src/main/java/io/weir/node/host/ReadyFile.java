@@ -1,5 +1,6 @@
 package io.weir.node.host;
 
+import io.weir.model.Interrupts;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.engine.Snapshot;
 import io.weir.linux.files.LineFile;
@@ -143,10 +144,6 @@ public final class ReadyFile implements AutoCloseable {
     @Override
     public void close() {
         thread.interrupt();
-        try {
-            thread.join();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Interrupts.await(thread::join);
     }
 }

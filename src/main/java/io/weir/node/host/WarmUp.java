@@ -1,5 +1,6 @@
 package io.weir.node.host;
 
+import io.weir.model.Interrupts;
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfObject;
@@ -21,11 +22,7 @@ public final class WarmUp {
 
     /** Waits for the initialization. Call this before creating a logger, or SLF4J may warn that it is not ready. */
     public void await() {
-        try {
-            thread.join();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Interrupts.await(thread::join);
     }
 
     private static void run() {

@@ -1,5 +1,6 @@
 package io.weir.node.reload;
 
+import io.weir.model.Interrupts;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -62,10 +63,6 @@ public final class ReloadRequests implements AutoCloseable {
             closed = true;
             notifyAll();
         }
-        try {
-            thread.join(CLOSE_TIMEOUT);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        Interrupts.await(() -> thread.join(CLOSE_TIMEOUT));
     }
 }
