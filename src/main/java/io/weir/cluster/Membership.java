@@ -28,7 +28,6 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -58,7 +57,7 @@ public final class Membership implements AutoCloseable {
     private final Optional<String> hostName;
     private final NodeNames names = new NodeNames();
     private final MembershipLog log = new MembershipLog(this::nameOf);
-    private final GossipQueue gossips = new GossipQueue();
+    private final Feed<byte[]> gossips = new Feed<>();
     private final LinkTransport transport;
     private volatile Supplier<Identity.Standing> standing = () -> Identity.Standing.UNKNOWN;
     private volatile BiConsumer<NodeId, byte[]> facts = (_, _) -> {};
@@ -183,14 +182,9 @@ public final class Membership implements AutoCloseable {
         swim.gossip(content);
     }
 
-    /** Sets the consumer of received gossip. The consumer is always called from the same thread. */
-    public void onGossip(Consumer<byte[]> consumer) {
-        gossips.consumer(consumer);
-    }
-
-    /** The number of received gossip messages that were dropped because the queue was full. */
-    public long lostGossip() {
-        return gossips.lost();
+    /** Subscribes to received gossip. It is queued, because the receiving thread also answers pings. */
+    public Subscription<byte[]> subscribeToGossip(int capacity) {
+        return gossips.subscribe(capacity);
     }
 
     /** Queues a frame of shared target state for a peer. Returns false for a non-member or a full queue. */
@@ -317,7 +311,6 @@ public final class Membership implements AutoCloseable {
     void disconnect() {
         flows.close();
         links.close();
-        gossips.close();
     }
 
     private final class NetworkEvents implements Swim.Listener, LinkHandler {
@@ -384,7 +377,7 @@ public final class Membership implements AutoCloseable {
 
         @Override
         public void gossip(byte[] content) {
-            gossips.offer(content);
+            gossips.tell(content);
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.weir.cluster;
 
-import java.util.stream.Collectors;
 import io.weir.cluster.facts.ClockReading;
 import io.weir.cluster.facts.EngineFactListener;
 import io.weir.cluster.facts.FactExchange;
@@ -8,6 +7,7 @@ import io.weir.cluster.facts.FactKey;
 import io.weir.cluster.facts.FactNetwork;
 import io.weir.cluster.facts.LocalChecks;
 import io.weir.engine.Conditions;
+import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.ClusterUpdate;
@@ -32,8 +32,10 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,12 +48,15 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SharedFacts.class);
     private static final Duration TICK = Duration.ofMillis(200);
     private static final int EVENTS_WAITING = 1024;
+    private static final int GOSSIP_WAITING = 8192;
 
     private final FactExchange exchange;
+    private final Scheduler scheduler = new Scheduler();
     private volatile Optional<Membership> membership = Optional.empty();
     private volatile Consumer<ClusterUpdate> engine = _ -> {};
     private volatile LocalChecks checks = LocalChecks.NONE;
     private volatile Supplier<Conditions> conditions = () -> Conditions.NONE;
+    private volatile LongSupplier lostGossip = () -> 0;
     private volatile boolean closed;
     private List<ProxyStatus> seen = List.of();
 
@@ -118,7 +123,9 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.start(readClock()));
         configure(node.snapshot());
         Subscription<MembershipEvent> events = peers.subscribe(EVENTS_WAITING);
-        peers.onGossip(frame -> locked(() -> exchange.gossiped(frame, readClock())));
+        Subscription<byte[]> gossip = peers.subscribeToGossip(GOSSIP_WAITING);
+        lostGossip = gossip::lost;
+        scheduler.consume("gossip", gossip, frame -> runLocked(() -> exchange.gossiped(frame, readClock())));
         peers.onFacts((peer, frame) -> {
             if (!locked(() -> exchange.received(peer, frame, readClock()))) {
                 throw new IllegalArgumentException(
@@ -180,7 +187,8 @@ public final class SharedFacts implements Outbox, AutoCloseable {
             return;
         }
         seen = snapshot.proxies();
-        Set<ProxyTarget> targets = seen.stream().flatMap(ProxyStatus::proxyTargets).collect(Collectors.toSet());
+        Set<ProxyTarget> targets =
+                seen.stream().flatMap(ProxyStatus::proxyTargets).collect(Collectors.toSet());
         runLocked(() -> exchange.configured(targets, readClock()));
     }
 
@@ -262,14 +270,14 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     }
 
     public FactCounts counts() {
-        return locked(exchange::counts)
-                .withGossipLost(membership.map(Membership::lostGossip).orElse(0L));
+        return locked(exchange::counts).withGossipLost(lostGossip.getAsLong());
     }
 
     /** Stops exchanging target state with the peers. The engine keeps the state that it has already received. */
     @Override
     public void close() {
         closed = true;
+        scheduler.close();
         membership = Optional.empty();
         engine = _ -> {};
     }

@@ -1,12 +1,12 @@
 package io.weir.engine;
 
-import io.weir.model.ProxyTarget;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
+import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
@@ -112,10 +112,10 @@ public record Snapshot(
             return allTargets().flatMap(target -> target.endpoint().stream()).distinct();
         }
 
-/** Returns each of the {@link #endpoints} together with the proxy's name. */
-public Stream<ProxyTarget> proxyTargets() {
-return endpoints().map(endpoint -> new ProxyTarget(proxy.name(), endpoint));
-}
+        /** Returns each of the {@link #endpoints} together with the proxy's name. */
+        public Stream<ProxyTarget> proxyTargets() {
+            return endpoints().map(endpoint -> new ProxyTarget(proxy.name(), endpoint));
+        }
     }
 
     /** A source route with its targets. A route for a host name has one prefix for each of the name's addresses. */

@@ -129,7 +129,7 @@ public record Cluster(
 
     /** Returns a copy that refuses peers whose version has no forward secrecy. */
     public Cluster withForwardSecrecy() {
-return copy(bindAddress, seeds, true);
+        return copy(bindAddress, seeds, true);
     }
 
     /** Whether this node replicates its connections to peers. */
@@ -157,15 +157,30 @@ return copy(bindAddress, seeds, true);
 
     /** Returns a copy with the given bind address. If it is empty, the node detects the address from the seeds. */
     public Cluster withBindAddress(Optional<IpAddress> address) {
-Binding binding = address.isEmpty() ? Binding.AUTO : Binding.AS_WRITTEN;
-return copy(address.orElse(DEFAULT.bindAddress), AnnotatedList.of(seeds, binding, Binding.AS_WRITTEN), requireForwardSecrecy);
+        Binding binding = address.isEmpty() ? Binding.AUTO : Binding.AS_WRITTEN;
+        return copy(
+                address.orElse(DEFAULT.bindAddress),
+                AnnotatedList.of(seeds, binding, Binding.AS_WRITTEN),
+                requireForwardSecrecy);
     }
 
-Cluster withSeeds(List<Seed> others) {
-return copy(bindAddress, others, requireForwardSecrecy);
-}
+    Cluster withSeeds(List<Seed> others) {
+        return copy(bindAddress, others, requireForwardSecrecy);
+    }
 
-private Cluster copy(IpAddress bind, List<Seed> peers, boolean secrecy) {
-return new Cluster(enabled, nodeId, bind, bindPort, advertiseAddress, peers, gossip, detection, sync, keyringFile, insecure, secrecy);
-}
+    private Cluster copy(IpAddress bind, List<Seed> peers, boolean secrecy) {
+        return new Cluster(
+                enabled,
+                nodeId,
+                bind,
+                bindPort,
+                advertiseAddress,
+                peers,
+                gossip,
+                detection,
+                sync,
+                keyringFile,
+                insecure,
+                secrecy);
+    }
 }

@@ -139,15 +139,26 @@ public record ControlPlane(
             Cluster.DEFAULT,
             Optional.empty());
 
-public ControlPlane withRateLimits(RateLimits other) {
-return copy(other, cluster);
-}
+    public ControlPlane withRateLimits(RateLimits other) {
+        return copy(other, cluster);
+    }
 
-ControlPlane withCluster(Cluster other) {
-return copy(rateLimits, other);
-}
+    ControlPlane withCluster(Cluster other) {
+        return copy(rateLimits, other);
+    }
 
-private ControlPlane copy(RateLimits limits, Cluster peers) {
-return new ControlPlane(health, drains, loadBalancing, limits, metrics, adminApi, accessLog, dnsCache, circuitBreaker, peers, vrrpNotifyFifo);
-}
+    private ControlPlane copy(RateLimits limits, Cluster peers) {
+        return new ControlPlane(
+                health,
+                drains,
+                loadBalancing,
+                limits,
+                metrics,
+                adminApi,
+                accessLog,
+                dnsCache,
+                circuitBreaker,
+                peers,
+                vrrpNotifyFifo);
+    }
 }

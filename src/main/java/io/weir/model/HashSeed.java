@@ -2,9 +2,6 @@ package io.weir.model;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 
 /** A secret seed for the hash that selects targets. Nodes with the same seed select the same targets. */
 public record HashSeed(String text) {
@@ -25,10 +22,10 @@ public record HashSeed(String text) {
         public static final HashKey NONE = new HashKey(0, 0);
     }
 
-public HashKey key() {
-ByteBuffer digest = ByteBuffer.wrap(Hashes.sha256(text)).order(ByteOrder.LITTLE_ENDIAN);
-return new HashKey(digest.getLong(), digest.getLong());
-}
+    public HashKey key() {
+        ByteBuffer digest = ByteBuffer.wrap(Hashes.sha256(text)).order(ByteOrder.LITTLE_ENDIAN);
+        return new HashKey(digest.getLong(), digest.getLong());
+    }
 
     /** Omits the secret, because settings are written to the log. */
     @Override

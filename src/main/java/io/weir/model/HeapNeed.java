@@ -81,10 +81,7 @@ public final class HeapNeed {
 
     /** Estimates the heap bytes that one proxy adds. */
     public static long of(Proxy proxy, Settings settings) {
-        long endpoints = proxy.targets()
-                .map(Target::destination)
-                .distinct()
-                .count();
+        long endpoints = proxy.targets().map(Target::destination).distinct().count();
         return proxy.listen().listeners() * LISTENER
                 + proxy.groups().mapToLong(HeapNeed::written).sum()
                 + endpoints * proxyTarget(proxy.isChecked(settings))

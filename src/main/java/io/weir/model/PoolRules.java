@@ -45,8 +45,7 @@ public final class PoolRules {
                 .ifPresent(why -> found.add(new Violation("notify", why)));
         Stream.concat(
                         Stream.of(proxy.healthDefaults(settings)),
-                        proxy.targets()
-                                .flatMap(target -> target.healthCheck().stream()))
+                        proxy.targets().flatMap(target -> target.healthCheck().stream()))
                 .filter(check -> check.type() == HealthCheck.Type.COMMAND)
                 .flatMap(check -> unknown(check.options().command().orElse("")).stream())
                 .findFirst()

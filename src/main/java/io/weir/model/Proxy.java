@@ -189,16 +189,15 @@ public record Proxy(
                         sniRoutes.stream().map(SniRoute::group)));
     }
 
-/** Returns the targets of all groups. A target can occur several times. */
-public Stream<Target> targets() {
-return groups().flatMap(group -> group.targets().stream());
-}
+    /** Returns the targets of all groups. A target can occur several times. */
+    public Stream<Target> targets() {
+        return groups().flatMap(group -> group.targets().stream());
+    }
 
     /** Whether any target omits its port. Such a target is reached on the port that the client connected to. */
     public boolean hasTargetsWithoutPort() {
         return listen.hasPorts()
-                && targets()
-                        .anyMatch(target -> target.destination().port() == 0);
+                && targets().anyMatch(target -> target.destination().port() == 0);
     }
 
     /** Returns the host names that are used as targets or as the client addresses of source routes. */

@@ -93,7 +93,6 @@ public final class Rules {
                 && one.listen().hasPorts() == other.listen().hasPorts();
     }
 
-
     private void parts(int number, Proxy proxy, Optional<Proxy> known) {
         hasPorts = proxy.listen().hasPorts();
         hasTunnel = proxy.hasTunnel();
@@ -259,7 +258,8 @@ public final class Rules {
             int number = i;
             Proxy proxy = proxies.get(i);
             if (proxy.listen().hasPorts() && proxy.isChecked(settings)) {
-                proxy.targets().filter(target -> target.destination().port() == 0)
+                proxy.targets()
+                        .filter(target -> target.destination().port() == 0)
                         .filter(target -> lacksPort(target.healthCheck().orElse(proxy.healthDefaults(settings))))
                         .forEach(target -> found.accept(new NoPort(number, target.destination(), NoPort.Why.CHECKED)));
             }
@@ -269,5 +269,4 @@ public final class Rules {
     private static boolean lacksPort(HealthCheck check) {
         return check.needsPort() && check.port().isEmpty();
     }
-
 }

@@ -1,11 +1,11 @@
 package io.weir.model;
 
-import java.util.function.Consumer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * The settings of a node.
@@ -240,23 +240,33 @@ public record Settings(
 
     /** A mutable copy of the components, so that a {@code with} method names only the one that it changes. */
     private final class Copy {
-boolean statsEnabled = Settings.this.statsEnabled;
-Timeouts timeouts = Settings.this.timeouts;
-int maxConnections = Settings.this.maxConnections;
-XdpMode xdpMode = Settings.this.xdpMode;
-Optional<List<String>> replyInterfaces = Settings.this.replyInterfaces;
-Optional<Boolean> routeLocalnet = Settings.this.routeLocalnet;
-Path pinPath = Settings.this.pinPath;
-OnStop onStop = Settings.this.onStop;
-Guards guards = Settings.this.guards;
-ControlPlane control = Settings.this.control;
-}
+        boolean statsEnabled = Settings.this.statsEnabled;
+        Timeouts timeouts = Settings.this.timeouts;
+        int maxConnections = Settings.this.maxConnections;
+        XdpMode xdpMode = Settings.this.xdpMode;
+        Optional<List<String>> replyInterfaces = Settings.this.replyInterfaces;
+        Optional<Boolean> routeLocalnet = Settings.this.routeLocalnet;
+        Path pinPath = Settings.this.pinPath;
+        OnStop onStop = Settings.this.onStop;
+        Guards guards = Settings.this.guards;
+        ControlPlane control = Settings.this.control;
+    }
 
-private Settings changed(Consumer<Copy> change) {
-Copy copy = new Copy();
-change.accept(copy);
-return new Settings(copy.statsEnabled, copy.timeouts, copy.maxConnections, copy.xdpMode, copy.replyInterfaces, copy.routeLocalnet, copy.pinPath, copy.onStop, copy.guards, copy.control);
-}
+    private Settings changed(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
+        return new Settings(
+                copy.statsEnabled,
+                copy.timeouts,
+                copy.maxConnections,
+                copy.xdpMode,
+                copy.replyInterfaces,
+                copy.routeLocalnet,
+                copy.pinPath,
+                copy.onStop,
+                copy.guards,
+                copy.control);
+    }
 
     @Override
     public boolean equals(Object other) {

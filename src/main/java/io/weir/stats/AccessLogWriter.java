@@ -1,9 +1,9 @@
 package io.weir.stats;
 
-import io.weir.model.Interrupts;
 import io.weir.linux.files.UntrustedFileException;
 import io.weir.model.AccessLog;
 import io.weir.model.Heap;
+import io.weir.model.Interrupts;
 import io.weir.model.Plural;
 import io.weir.model.Subscription;
 import io.weir.stats.FlowEvent.Closed;
@@ -229,9 +229,9 @@ final class AccessLogWriter implements AutoCloseable {
         failedOnes.close();
         stop.countDown(); // do not interrupt the thread: that would close the file in the middle of a line
         if (Interrupts.await(thread::join)) { // otherwise the thread may still be writing
-finish();
-file.close();
-}
+            finish();
+            file.close();
+        }
     }
 
     /** Tries once to write the remaining lines. If that fails, they are lost. */

@@ -1,9 +1,9 @@
 package io.weir.stats;
 
-import io.weir.model.Interrupts;
 import io.weir.model.Endpoint;
 import io.weir.model.Feed;
 import io.weir.model.Flow;
+import io.weir.model.Interrupts;
 import io.weir.model.Subscription;
 import io.weir.model.TranslatedSource;
 import io.weir.stats.FlowEvent.Closed;
@@ -171,8 +171,8 @@ public final class FlowStream implements AutoCloseable {
         closed = true;
         LockSupport.unpark(thread);
         if (Interrupts.await(thread::join)) { // otherwise the reader thread may still be using the event source
-source.close();
-}
+            source.close();
+        }
     }
 
     /**

@@ -10,6 +10,7 @@ import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.link.LinkRefusal;
 import io.weir.cluster.link.Links;
 import io.weir.cluster.link.PeerAddress;
+import io.weir.engine.Scheduler;
 import io.weir.lab.Await;
 import io.weir.model.NodeId;
 import io.weir.model.Subscription;
@@ -231,13 +232,17 @@ class MembershipTest {
 
     @Test
     void gossip_reaches_all_nodes_but_a_direct_frame_reaches_only_its_recipient() throws IOException {
-        try (Fabric fabric = new Fabric(3)) {
+        try (Fabric fabric = new Fabric(3);
+                Scheduler scheduler = new Scheduler()) {
             Set<String> heard = ConcurrentHashMap.newKeySet();
             for (int i = 1; i <= 3; i++) {
                 int node = i;
                 Membership membership = fabric.start(i);
-                membership.onGossip(content ->
-                        heard.add(node + " gossip " + ByteBuffer.wrap(content).getInt()));
+                scheduler.consume(
+                        "gossip",
+                        membership.subscribeToGossip(1024),
+                        content -> heard.add(
+                                node + " gossip " + ByteBuffer.wrap(content).getInt()));
                 membership.onFacts((from, frame) -> heard.add(node + " from " + from + " " + frame[0]));
             }
             Await.until("all have joined", () -> fabric.agree(1, 2, 3));

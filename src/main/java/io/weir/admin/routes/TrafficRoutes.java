@@ -1,9 +1,9 @@
 package io.weir.admin.routes;
 
-import io.weir.engine.Snapshot;
 import io.weir.admin.ManagedNode;
 import io.weir.api.Stats;
 import io.weir.api.Stats.TargetTraffic;
+import io.weir.engine.Snapshot;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.stats.DataPathCounts.Table;

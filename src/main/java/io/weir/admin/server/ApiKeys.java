@@ -1,18 +1,16 @@
 package io.weir.admin.server;
 
-import io.weir.model.Hashes;
 import io.weir.model.AdminApi;
+import io.weir.model.Hashes;
 import io.weir.model.KeyFile;
 import io.weir.model.UnusableFileException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.Optional;
 

@@ -92,7 +92,6 @@ final class Acceptor implements AutoCloseable {
         return queued;
     }
 
-
     /**
      * Registers a connection, then starts its thread. This preserves the accept order, which matters because the oldest
      * connection is closed when too many handshakes are pending.

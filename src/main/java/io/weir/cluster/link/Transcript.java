@@ -1,7 +1,6 @@
 package io.weir.cluster.link;
 
 import io.weir.model.Hashes;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 
 /**
@@ -13,7 +12,7 @@ final class Transcript {
     private final MessageDigest digest = Hashes.sha256();
 
     Transcript(Hello hello, Reply reply) {
-        
+
         digest.update(hello.bytes());
         digest.update(reply.bytes());
     }

@@ -4,7 +4,6 @@ package io.weir.cluster.revision;
 import io.weir.model.Hashes;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.stream.Stream;
 
@@ -15,8 +14,7 @@ public final class TextFingerprint {
 
     public static String of(Stream<String> parts) {
         MessageDigest digest = Hashes.sha256();
-            parts.forEach(part -> digest.update(part.getBytes(StandardCharsets.UTF_8)));
-            return HexFormat.of().formatHex(digest.digest(), 0, Long.BYTES);
-        
+        parts.forEach(part -> digest.update(part.getBytes(StandardCharsets.UTF_8)));
+        return HexFormat.of().formatHex(digest.digest(), 0, Long.BYTES);
     }
 }

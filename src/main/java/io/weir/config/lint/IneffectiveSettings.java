@@ -192,8 +192,7 @@ public final class IneffectiveSettings {
         if (takesLoopback
                 && proxy.option(ProxyOption.MODE) == Mode.NAT
                 && !proxy.translatesSource()
-                && !proxy.targets()
-                        .allMatch(IneffectiveSettings::isLoopback)) {
+                && !proxy.targets().allMatch(IneffectiveSettings::isLoopback)) {
             warn(
                     Paths.key(path, hasKey ? "local-clients" : "listen"),
                     "with :mode :nat, clients of 127.0.0.1 and ::1 reach only targets on a loopback address: write :hairpin true");

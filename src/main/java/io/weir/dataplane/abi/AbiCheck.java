@@ -1,11 +1,8 @@
 package io.weir.dataplane.abi;
 
-import io.weir.model.Hashes;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.bpf.Btf;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.weir.model.Hashes;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;

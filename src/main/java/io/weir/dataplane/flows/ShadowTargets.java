@@ -1,6 +1,5 @@
 package io.weir.dataplane.flows;
 
-import io.weir.model.Interrupts;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.MapShape;
@@ -8,6 +7,7 @@ import io.weir.dataplane.maps.TargetTable;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
+import io.weir.model.Interrupts;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;

@@ -1,12 +1,10 @@
 package io.weir.dataplane.host;
 
-import io.weir.model.Hashes;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.RateLimitedVeth;
-import java.nio.charset.StandardCharsets;
+import io.weir.model.Hashes;
 import java.util.List;
 import java.util.stream.Stream;
-import java.util.zip.CRC32;
 
 /**
  * The veth pairs that a data path adds to the host: one for each {@link io.weir.dataplane.attach.PacketDelayLoop}, and

@@ -1,6 +1,5 @@
 package io.weir.engine.loop;
 
-import io.weir.model.Interrupts;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.Notice;
 import io.weir.engine.RefusedException;
@@ -13,6 +12,7 @@ import io.weir.engine.image.ActiveFlows;
 import io.weir.engine.image.Dataplane;
 import io.weir.engine.image.TargetCounters;
 import io.weir.model.Feed;
+import io.weir.model.Interrupts;
 import io.weir.model.Subscription;
 import java.time.Duration;
 import java.util.List;
@@ -174,5 +174,4 @@ public final class Engine implements AutoCloseable {
         }
         running.filter(loop -> loop != Thread.currentThread()).ifPresent(loop -> Interrupts.await(loop::join));
     }
-
 }

@@ -5,7 +5,6 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Adjustment;
 import io.weir.engine.facts.State;
 import io.weir.engine.loop.Engine;
-import io.weir.model.Endpoint;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import io.weir.model.ProxyTarget;
@@ -69,7 +68,7 @@ public final class HealthNotifier {
         for (Snapshot.ProxyStatus status : seen.proxies()) {
             if (status.proxy().option(ProxyOption.NOTIFY).isPresent()) {
                 for (ProxyTarget target : status.proxyTargets().toList()) {
-notifyIfChanged(status.proxy(), target, state);
+                    notifyIfChanged(status.proxy(), target, state);
                 }
             }
         }

@@ -1,17 +1,15 @@
 package io.weir.node.host;
 
-import io.weir.model.Hashes;
 import io.weir.linux.bpf.Pins;
 import io.weir.linux.files.LockFile;
 import io.weir.linux.files.OwnFiles;
+import io.weir.model.Hashes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.OverlappingFileLockException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.zip.CRC32;
 
 /**
  * The lock that lets only one process write to a pinned data path. Files in a BPF file system cannot be locked, so the

@@ -1,9 +1,9 @@
 package io.weir.node.host;
 
-import io.weir.model.Interrupts;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.engine.Snapshot;
 import io.weir.linux.files.LineFile;
+import io.weir.model.Interrupts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

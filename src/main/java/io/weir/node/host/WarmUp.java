@@ -1,9 +1,9 @@
 package io.weir.node.host;
 
-import io.weir.model.Interrupts;
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfObject;
+import io.weir.model.Interrupts;
 import java.lang.invoke.MethodHandles;
 import java.util.List;
 import org.slf4j.LoggerFactory;
