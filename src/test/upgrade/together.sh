@@ -4,6 +4,7 @@
 # to the other and back. Fails if a connection is lost. Needs root, git, openssl and python3.
 # If the earlier revision does not support full NAT, it must not receive full-NAT connections, and they must count as unprotected.
 # The same applies to connections from IPv6 to IPv4, which are open all the time and must not hinder the replication of the others.
+# Only the node of this revision has :per-datagram, :on-idle :reset and :source-networks. They must work beside the earlier node.
 set -euo pipefail
 
 revision=${1:?"say which revision the other node has, such as a tag"}
@@ -87,6 +88,8 @@ peer=10.77.2.2
 for host in old new; do
 	cat >"$work/$host.edn" <<-EDN
 		{:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}
+		            :default-target {:ip "10.77.2.9" :port 8080}}
+		           {:name "idle" :listen {:interfaces ["front"] :address "192.0.2.80" :port 81}
 		            :default-target {:ip "10.77.2.9" :port 8080}}]
 		 :settings {:pin-path "/sys/fs/bpf/weirmix-$host"
 		            :cluster {:enabled true :node-id "$host" :bind-address "${peer/%2/1}" :seeds ["$peer:7946"]
@@ -101,6 +104,14 @@ expected=unprotected files=("$work/new.edn")
 sed -i 's/^{:proxies \[/&{:name "full" :mode :full-nat :source-addresses ["10.77.2.2"] :listen {:interfaces ["front"] :address "192.0.2.81" :port 80}\
     :default-target {:ip "10.77.2.9" :port 8080}}/' "${files[@]}"
 ip -n weirmix-client route add 192.0.2.81 via 192.0.2.2
+sed -i 's/^{:proxies \[/&{:name "routed" :mode :full-nat :listen {:interfaces ["front"] :address "192.0.2.80" :port 82}\
+    :default-target {:ip "10.77.2.9" :port 8080}}/' "${files[@]}"
+[[ $expected == unprotected ]] || sed -i 's/:settings {/&:source-addresses ["10.77.9.1"] /' "$work/old.edn"
+# No BIRD runs here. The function lead changes the routes in place of BGP.
+sed -i -e 's|:settings {|&:bgp {:enabled true :control-socket "'"$work"'/bird.ctl"} :source-networks ["10.77.9.0/28"] :source-addresses ["10.77.9.2"] |' \
+	-e 's/:name "idle"/& :connection-timeout-sec 5 :on-idle :reset/' \
+	-e 's/^{:proxies \[/&{:name "spread" :per-datagram true :listen {:interfaces ["front"] :address "192.0.2.80" :port 53 :protocols [:udp]}\
+    :default-target ["10.77.2.9:8080" "10.77.2.9:8081"]}/' "$work/new.edn"
 withheld=5 files=("$work/new.edn") # the number of connections that clients.py holds
 [[ ! -e $old/bpf/packet/cross_family.h ]] || withheld=0 files+=("$work/old.edn")
 sed -i 's/^{:proxies \[/&{:name "cross" :mode :full-nat :source-addresses ["10.77.2.2"] :listen {:interfaces ["front"] :address "fd77:1::2" :port 80}\
@@ -157,4 +168,43 @@ echo "in full NAT: $(<"$work/full.log")"
 kill -USR1 "$cross" || true
 wait "$cross" || status=$?
 echo "across families: $(tail -n 1 "$work/cross.log")"
+
+# Starts clients.py in the background, and waits until it is connected: connect NAME KIND PORT. Its process id is then in $!.
+connect() {
+	nsenter --net=/run/netns/weirmix-client python3 "$here/clients.py" "$2" 192.0.2.80 "$3" >"$work/$1.log" 2>&1 &
+	processes+=($!)
+	await "the client '$1' is connected" grep -q connected "$work/$1.log"
+}
+# Lets a client of the kind "hold" use its connections again: resume NAME PROCESS.
+resume() {
+	kill -USR1 "$2" || true
+	wait "$2" || status=$?
+	echo "$1: $(tail -n 1 "$work/$1.log")"
+}
+for host in old new; do
+	await "the $host node has dropped the replicas of the closed connections" metric "$host" lb_cluster_conntrack_sync "== 0"
+done
+connect quiet hold 81
+quiet=$!
+await "the node of this revision holds the quiet connections of the earlier one" metric new lb_cluster_conntrack_sync "== 5"
+lead new
+connect routed hold 82
+routed=$!
+replicas=5
+[[ $expected == replicated ]] || replicas=0
+await "connections from the source network are $expected" metric new lb_unprotected_connections "== 5 - $replicas"
+await "the earlier node holds $replicas of them" metric old lb_cluster_conntrack_sync "== $replicas"
+for prefix in 10.77.9.2 10.77.9.0/28; do
+	await "$prefix is passed to BIRD" grep -q "the source prefix $prefix.* is announced" "$work/new.log"
+done
+in_host client python3 "$here/clients.py" datagrams 192.0.2.80 53 || status=$?
+connect idle idle 81
+await "the earlier node holds the idle connection, but no datagram" metric old lb_cluster_conntrack_sync "== $replicas + 1"
+await "the idle connection is reset" grep "was reset" "$work/idle.log"
+await "the earlier node has dropped its replica" metric old lb_cluster_conntrack_sync "== $replicas"
+# The quiet connections are older than the idle one, but their idle time starts only when the node with :on-idle takes them over.
+resume quiet "$quiet"
+[[ $expected == unprotected ]] || lead old
+resume routed "$routed"
+await "the nodes are still in one cluster" together
 exit "$status"

@@ -118,8 +118,11 @@ cat >"$work/web.edn" <<EDN
            {:name "cross" :listen {:interfaces ["front"] :address "fd77:1::1" :port 80}
             :default-target {:ip "10.77.2.2" :port 8080} :mode :full-nat :cross-family true}
            {:name "spread" :listen {:interfaces ["front"] :address "192.0.2.80" :port 53 :protocols [:udp]}
-            :default-target ["10.77.2.2:8080" "10.77.2.2:8081"] :per-datagram true}]
- :settings {:pin-path "$pins" :admin-api {:enabled true}}}
+            :default-target ["10.77.2.2:8080" "10.77.2.2:8081"] :per-datagram true}
+           {:name "routed" :listen {:interfaces ["front"] :address "192.0.2.80" :port 82}
+            :default-target {:ip "10.77.2.2" :port 8080} :mode :full-nat :source-addresses ["10.77.9.1"]}]
+ :settings {:pin-path "$pins" :admin-api {:enabled true}
+            :bgp {:enabled true :control-socket "$work/bird.ctl"} :source-networks ["10.77.9.0/28"]}}
 EDN
 "${lb[@]}" "$new/weir" reload -c "$work/web.edn"
 "${client[@]}" python3 "$here/clients.py" datagrams 192.0.2.80 53
@@ -133,6 +136,19 @@ await_open 20
 kill -USR1 "$cross"
 await "still work" "$work/cross.log"
 echo "across families: $(tail -n 1 "$work/cross.log")"
+
+# No BIRD runs here, so check the routing table that BIRD would read. The server's default route leads to the source network.
+await "the source prefix 10.77.9.0/28 is announced" "$work/new.log"
+"${lb[@]}" ip route show table 179 | grep -F 10.77.9.0/28
+"${client[@]}" python3 "$here/clients.py" hold 192.0.2.80 82 >"$work/routed.log" 2>&1 &
+routed=$!
+processes+=("$routed")
+await connected "$work/routed.log"
+"${server[@]}" ss -Htn dst 10.77.9.1 >"$work/sockets"
+await ESTAB "$work/sockets"
+kill -USR1 "$routed"
+await "still work" "$work/routed.log"
+echo "from the source network: $(tail -n 1 "$work/routed.log")"
 
 kill -USR1 "$talk" || true # if the client has already failed, its log has the reason
 status=0
