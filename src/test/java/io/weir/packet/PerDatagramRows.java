@@ -20,6 +20,7 @@ import io.weir.linux.bpf.BpfMap;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Protocol;
+import io.weir.packet.ClientSocket.Mode;
 import io.weir.packet.Tables.State;
 import io.weir.stats.diagnosis.Prediction;
 import java.lang.foreign.Arena;
@@ -44,78 +45,6 @@ final class PerDatagramRows {
 
     private static final int FIRST_UNUSED_INDEX = 2 * Role.values().length;
 
-    private enum Mode {
-        NAT("NAT", Modes.of()),
-        FULL_NAT("full NAT", FullNatRows.FULL_NAT),
-        DIRECT("direct return", DirectWay.ALL.getFirst().modes());
-
-        private final String words;
-        private final Modes modes;
-
-        Mode(String words, Modes modes) {
-            this.words = words;
-            this.modes = modes;
-        }
-    }
-
-    /** One UDP socket of CLIENT. */
-    private record Socket(Story story, Mode mode) {
-
-        void uses(Pooling pooling, Role... targets) {
-            PoolRows.pool(story, pooling, targets);
-        }
-
-        Packet datagram() {
-            return story.udp(CLIENT, VIP, 100);
-        }
-
-        Packet forwarded(Packet packet, Role target) {
-            return switch (mode) {
-                case NAT -> story.forwarded(packet, target);
-                case FULL_NAT -> Translated.usual(story).to(target).forwarded(packet);
-                case DIRECT -> packet.routed(target.side(), target);
-            };
-        }
-
-        /** Sends one datagram for each of these targets, and expects them to arrive in this order. */
-        void reaches(Role... targets) {
-            for (Role target : targets) {
-                story.client(datagram())
-                        .sentTo(
-                                target,
-                                datagram(),
-                                forwarded(datagram(), target).frame());
-            }
-        }
-
-        /** Sends a packet without checking the counters, and returns the target whose MAC it is sent to. */
-        Role sends(Packet packet) {
-            byte[] frame = story.path()
-                    .pass(story.hook(), Side.CLIENTS, packet.frame(), 0)
-                    .frame();
-            return receiver(frame);
-        }
-
-        Packet answer(Role target) {
-            Packet answer = story.udp(target, CLIENT, 100);
-            return mode == Mode.NAT ? answer : Translated.usual(story).reply(answer);
-        }
-
-        void isAnsweredBy(Role... targets) {
-            for (Role target : mode == Mode.DIRECT ? new Role[0] : targets) {
-                story.target(answer(target)).sent(Translated.usual(story).returned(answer(target)));
-            }
-        }
-
-        /** Checks the number of records, which only the NAT modes keep. None of them may be a connection. */
-        void hasRecords(int count) {
-            DataPathTables tables = story.path().tables();
-            assertThat(tables.count(State.PER_DATAGRAM)).isEqualTo(mode == Mode.DIRECT ? 0 : count);
-            assertThat(tables.read().halfOpen()).isEmpty();
-            assertThat(tables.flowCount()).isZero();
-        }
-    }
-
     private PerDatagramRows() {}
 
     static List<Row> all() {
@@ -128,18 +57,11 @@ final class PerDatagramRows {
                 .toList();
     }
 
-    private static Row row(Mode mode, String sentence, Consumer<Socket> test) {
+    private static Row row(Mode mode, String sentence, Consumer<ClientSocket> test) {
         return Row.of("per datagram, in " + mode.words + ": " + sentence, story -> {
             story.forwardBy(mode.modes);
-            test.accept(new Socket(story, mode));
+            test.accept(new ClientSocket(story, mode));
         });
-    }
-
-    private static Role receiver(byte[] frame) {
-        return Stream.of(Role.values())
-                .filter(role -> Arrays.equals(role.mac().bytes(), 0, 6, frame, 0, 6))
-                .findFirst()
-                .orElseThrow();
     }
 
     private static List<Row> selection(Mode mode) {
@@ -304,7 +226,7 @@ final class PerDatagramRows {
                 new Transport.Icmp(quoted.family(), v4 ? 3 : 1, v4 ? 3 : 4, 0, quoted.network()));
     }
 
-    private static void usesManyTargets(Socket socket) {
+    private static void usesManyTargets(ClientSocket socket) {
         Story story = socket.story();
         socket.uses(TURNS, TARGET);
         List<Integer> slots = IntStream.range(0, 2 * MANY)
@@ -390,7 +312,7 @@ final class PerDatagramRows {
                     socket.uses(TURNS, TARGET);
                     socket.reaches(TARGET);
                     socket.story().forwardBy(Mode.FULL_NAT.modes);
-                    Socket changed = new Socket(socket.story(), Mode.FULL_NAT);
+                    ClientSocket changed = new ClientSocket(socket.story(), Mode.FULL_NAT);
                     changed.reaches(TARGET);
                     changed.isAnsweredBy(TARGET);
                     changed.hasRecords(1);

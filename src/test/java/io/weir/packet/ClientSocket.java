@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.VIP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.packet.Tables.State;
+import java.util.Arrays;
+import java.util.stream.Stream;
+
+/** One UDP socket of CLIENT that sends to a {@code :per-datagram} listener. */
+record ClientSocket(Story story, Mode mode) {
+
+    enum Mode {
+        NAT("NAT", Modes.of()),
+        FULL_NAT("full NAT", FullNatRows.FULL_NAT),
+        DIRECT("direct return", DirectWay.ALL.getFirst().modes());
+
+        final String words;
+        final Modes modes;
+
+        Mode(String words, Modes modes) {
+            this.words = words;
+            this.modes = modes;
+        }
+    }
+
+    void uses(Pooling pooling, Role... targets) {
+        PoolRows.pool(story, pooling, targets);
+    }
+
+    Packet datagram() {
+        return story.udp(CLIENT, VIP, 100);
+    }
+
+    Packet forwarded(Packet packet, Role target) {
+        return switch (mode) {
+            case NAT -> story.forwarded(packet, target);
+            case FULL_NAT -> Translated.usual(story).to(target).forwarded(packet);
+            case DIRECT -> packet.routed(target.side(), target);
+        };
+    }
+
+    /** Sends one datagram for each of these targets, and expects them to arrive in this order. */
+    void reaches(Role... targets) {
+        for (Role target : targets) {
+            story.client(datagram())
+                    .sentTo(target, datagram(), forwarded(datagram(), target).frame());
+        }
+    }
+
+    /** Sends a packet without checking the counters, and returns the target whose MAC it is sent to. */
+    Role sends(Packet packet) {
+        byte[] frame =
+                story.path().pass(story.hook(), Side.CLIENTS, packet.frame(), 0).frame();
+        return receiver(frame);
+    }
+
+    Packet answer(Role target) {
+        Packet answer = story.udp(target, CLIENT, 100);
+        return mode == Mode.NAT ? answer : Translated.usual(story).reply(answer);
+    }
+
+    void isAnsweredBy(Role... targets) {
+        for (Role target : mode == Mode.DIRECT ? new Role[0] : targets) {
+            story.target(answer(target)).sent(Translated.usual(story).returned(answer(target)));
+        }
+    }
+
+    /** Checks the number of records, which only the NAT modes keep. None of them may be a connection. */
+    void hasRecords(int count) {
+        DataPathTables tables = story.path().tables();
+        assertThat(tables.count(State.PER_DATAGRAM)).isEqualTo(mode == Mode.DIRECT ? 0 : count);
+        assertThat(tables.read().halfOpen()).isEmpty();
+        assertThat(tables.flowCount()).isZero();
+    }
+
+    private static Role receiver(byte[] frame) {
+        return Stream.of(Role.values())
+                .filter(role -> Arrays.equals(role.mac().bytes(), 0, 6, frame, 0, 6))
+                .findFirst()
+                .orElseThrow();
+    }
+}
