@@ -20,6 +20,16 @@ public final class Addresses {
         }
     }
 
+    /** Writes an address, and its family into a second field. */
+    public static void write(MemorySegment struct, Field field, Field family, IpAddress address) {
+        write(struct, field, address);
+        family.set(struct, number(address.family()));
+    }
+
+    public static IpAddress read(MemorySegment struct, Field field, Field family) {
+        return read(struct, field, family(family.getInt(struct)));
+    }
+
     public static IpAddress read(MemorySegment struct, Field field, IpAddress.Family family) {
         if (family == IpAddress.Family.V4) {
             return new IpAddress(family, 0, field.get(struct, 0));

@@ -1,7 +1,6 @@
 package io.weir.dataplane.abi;
 
 import io.weir.model.IpAddress;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /** The structs of {@code bpf/abi/abi.h} for settings, events and the state of the host. */
@@ -74,10 +73,9 @@ public final class NodeAbi {
 
         private OwnAddress() {}
 
-        public static MemorySegment encode(IpAddress address, Arena arena) {
-            MemorySegment struct = LAYOUT.allocate(arena);
-            Addresses.write(struct, ADDRESS, address);
-            FAMILY.set(struct, Addresses.number(address.family()));
+        public static MemorySegment encode(IpAddress address) {
+            MemorySegment struct = LAYOUT.allocate();
+            Addresses.write(struct, ADDRESS, FAMILY, address);
             return struct;
         }
     }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.flows;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.DiagnosisAbi;
 import io.weir.dataplane.abi.DiagnosisAbi.FlowEnds;
@@ -22,7 +20,6 @@ import io.weir.stats.IndexLookup;
 import io.weir.stats.diagnosis.Inspection;
 import io.weir.stats.diagnosis.Prediction;
 import io.weir.stats.diagnosis.Question;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
 import java.util.Locale;
@@ -55,17 +52,15 @@ public final class KernelInspection implements Inspection, AutoCloseable {
     public synchronized Prediction predict(Question question, int interfaceIndex) {
         return KernelErrors.translate(() -> {
             BpfMap questions = objects.map(MapShape.QUESTIONS);
-            try (Arena arena = Arena.ofConfined()) {
-                questions.update(arena.allocateFrom(JAVA_INT, 0), encode(question, interfaceIndex, arena));
-                objects.program(BpfObjects.EXPLAIN).run();
-                return prediction(question, questions.element(arena));
-            }
+            questions.put(0, encode(question, interfaceIndex));
+            objects.program(BpfObjects.EXPLAIN).run();
+            return prediction(question, questions.get(0));
         });
     }
 
     /** Encodes a query for the BPF program. A missing client port becomes 0, which matches no existing connection. */
-    private static MemorySegment encode(Question question, int interfaceIndex, Arena arena) {
-        MemorySegment struct = DiagnosisAbi.Question.LAYOUT.allocate(arena);
+    private static MemorySegment encode(Question question, int interfaceIndex) {
+        MemorySegment struct = DiagnosisAbi.Question.LAYOUT.allocate();
         Addresses.write(struct, FlowEnds.CLIENT, question.client());
         Addresses.write(struct, FlowEnds.VIP, question.vip().address());
         FlowEnds.CLIENT_PORT.set(struct, question.clientPort().orElse(0));

@@ -90,14 +90,10 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
             MemorySegment struct = PersistenceKey.LAYOUT.allocate(arena);
             MemorySegment value = Persistence.LAYOUT.allocate(arena);
             for (Key key : keys) {
-                Addresses.write(
-                        struct.fill((byte) 0),
-                        PersistenceKey.CLIENT,
-                        key.client().address());
+                Cidr client = key.client();
+                Addresses.write(struct.fill((byte) 0), PersistenceKey.CLIENT, PersistenceKey.FAMILY, client.address());
                 PersistenceKey.GROUP.set(struct, key.group());
-                PersistenceKey.FAMILY.set(
-                        struct, Addresses.number(key.client().address().family()));
-                PersistenceKey.PREFIX.set(struct, key.client().prefixLength());
+                PersistenceKey.PREFIX.set(struct, client.prefixLength());
                 access.at(key, struct, value);
             }
         }
@@ -106,9 +102,8 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
     private void put(MemorySegment key, MemorySegment value, PersistenceEntry entry, long now, long changed) {
         value.fill((byte) 0);
         entry.server().ifPresent(server -> {
-            Addresses.write(value, Persistence.ADDRESS, server.address());
+            Addresses.write(value, Persistence.ADDRESS, Persistence.FAMILY, server.address());
             Persistence.PORT.set(value, server.port());
-            Persistence.FAMILY.set(value, Addresses.number(server.address().family()));
         });
         Persistence.SINCE.set(value, now - jiffies.of(entry.age()));
         Persistence.EXPIRES.set(value, now + jiffies.of(entry.left()));
@@ -123,8 +118,7 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
     }
 
     private static Key key(MemorySegment struct) {
-        IpAddress client =
-                Addresses.read(struct, PersistenceKey.CLIENT, Addresses.family(PersistenceKey.FAMILY.getInt(struct)));
+        IpAddress client = Addresses.read(struct, PersistenceKey.CLIENT, PersistenceKey.FAMILY);
         return new Key(PersistenceKey.GROUP.getInt(struct), new Cidr(client, PersistenceKey.PREFIX.getInt(struct)));
     }
 

@@ -69,16 +69,13 @@ final class KernelTrace implements Inspection.Trace {
         filter.client().ifPresent(prefix -> {
             byte[] ones = prefix.address().bytes();
             Arrays.fill(ones, (byte) -1);
-            Addresses.write(struct, TraceFilter.CLIENT, prefix.address());
+            Addresses.write(struct, TraceFilter.CLIENT, TraceFilter.FAMILY, prefix.address());
             Addresses.write(
                     struct, TraceFilter.MASK, new Cidr(IpAddress.ofBytes(ones), prefix.prefixLength()).address());
-            TraceFilter.FAMILY.set(struct, Addresses.number(prefix.address().family()));
         });
         filter.target().ifPresent(target -> {
-            Addresses.write(struct, TraceFilter.TARGET, target.address());
+            Addresses.write(struct, TraceFilter.TARGET, TraceFilter.TARGET_FAMILY, target.address());
             TraceFilter.TARGET_PORT.set(struct, target.port());
-            TraceFilter.TARGET_FAMILY.set(
-                    struct, Addresses.number(target.address().family()));
         });
         TraceFilter.PROXY.set(struct, filter.proxy().orElse(DiagnosisAbi.NO_PROXY));
         filters.put(0, struct);

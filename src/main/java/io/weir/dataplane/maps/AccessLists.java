@@ -46,8 +46,7 @@ final class AccessLists {
                         .fill((byte) 0);
                 AccessKey.PREFIX_LENGTH.set(key, SCOPE_BITS + prefix.prefixLength());
                 write(key, AccessKey.LIST, list.id());
-                AccessKey.FAMILY.set(key, Addresses.number(prefix.address().family()));
-                Addresses.write(key, AccessKey.CLIENT, prefix.address());
+                Addresses.write(key, AccessKey.CLIENT, AccessKey.FAMILY, prefix.address());
                 values.setAtIndex(JAVA_INT, filled[0]++, allows ? 1 : 0);
                 if (filled[0] == BATCH) {
                     map.updateAll(keys, values, BATCH);
@@ -74,10 +73,7 @@ final class AccessLists {
                     unused.add(key.toArray(JAVA_BYTE));
                 }
             });
-            try (Arena arena = Arena.ofConfined()) {
-                MemorySegment key = AccessKey.LAYOUT.allocate(arena);
-                unused.forEach(bytes -> map.delete(key.copyFrom(MemorySegment.ofArray(bytes))));
-            }
+            unused.forEach(bytes -> map.remove(MemorySegment.ofArray(bytes)));
         }
         written.addAll(used);
     }

@@ -9,7 +9,6 @@ import io.weir.linux.bpf.BpfMap;
 import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 
@@ -24,17 +23,14 @@ public record CheckTable(BpfMap checks) {
      */
     public void put(
             int ownPort, Endpoint target, IpAddress vip, DirectReturn directReturn, Optional<IpAddress> client) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment key = FlowAbi.CheckKey.LAYOUT.allocate(arena);
-            FlowAbi.CheckKey.OWN_PORT.set(key, ownPort);
-            FlowAbi.CheckKey.PORT.set(key, target.port());
-            MemorySegment check = Check.LAYOUT.allocate(arena);
-            Addresses.write(check, Check.VIP, vip);
-            Addresses.write(check, Check.TARGET, target.address());
-            client.ifPresent(address -> Addresses.write(check, Check.CLIENT, address));
-            Check.TUNNEL.set(check, Tunnel.of(directReturn, target.address()));
-            Check.FAMILY.set(check, Addresses.number(vip.family()));
-            checks.update(key, check);
-        }
+        MemorySegment key = FlowAbi.CheckKey.LAYOUT.allocate();
+        FlowAbi.CheckKey.OWN_PORT.set(key, ownPort);
+        FlowAbi.CheckKey.PORT.set(key, target.port());
+        MemorySegment check = Check.LAYOUT.allocate();
+        Addresses.write(check, Check.VIP, Check.FAMILY, vip);
+        Addresses.write(check, Check.TARGET, target.address());
+        client.ifPresent(address -> Addresses.write(check, Check.CLIENT, address));
+        Check.TUNNEL.set(check, Tunnel.of(directReturn, target.address()));
+        checks.put(key, check);
     }
 }

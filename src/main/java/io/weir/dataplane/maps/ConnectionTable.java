@@ -4,7 +4,6 @@ import io.weir.dataplane.abi.DiagnosisAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.linux.bpf.BpfMap;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,29 +53,27 @@ final class ConnectionTable {
         }
         Set<Integer> knownProxies = proxies.get();
         Set<Integer> knownTargets = targets.get();
-        try (Arena arena = Arena.ofConfined()) {
-            List<MemorySegment> removed = new ArrayList<>();
-            connections.forEach((key, value) -> {
-                boolean gone = !knownProxies.contains(TargetAbi.ConnectionKey.PROXY.getInt(key))
-                        || !knownTargets.contains(TargetAbi.ConnectionKey.TARGET.getInt(key));
-                // Keep counters that are above 0, because the data path decrements them when the connections end.
-                if (gone
-                        && Counters.sum(connections, value, TargetAbi.ConnectionCounts.ACTIVE, 0) <= 0
-                        && Counters.sum(connections, value, TargetAbi.ConnectionCounts.OPEN, 0) <= 0) {
-                    removed.add(TargetAbi.ConnectionKey.LAYOUT.allocate(arena).copyFrom(key));
-                }
-            });
-            removed.forEach(connections::delete);
-            removed.clear();
-            failures.forEach((key, _) -> {
-                int target = DiagnosisAbi.FailureKey.TARGET.getInt(key);
-                if (!knownProxies.contains(DiagnosisAbi.FailureKey.PROXY.getInt(key))
-                        || (target != 0 && !knownTargets.contains(target))) {
-                    removed.add(DiagnosisAbi.FailureKey.LAYOUT.allocate(arena).copyFrom(key));
-                }
-            });
-            removed.forEach(failures::delete);
-        }
+        List<MemorySegment> removed = new ArrayList<>();
+        connections.forEach((key, value) -> {
+            boolean gone = !knownProxies.contains(TargetAbi.ConnectionKey.PROXY.getInt(key))
+                    || !knownTargets.contains(TargetAbi.ConnectionKey.TARGET.getInt(key));
+            // Keep counters that are above 0, because the data path decrements them when the connections end.
+            if (gone
+                    && Counters.sum(connections, value, TargetAbi.ConnectionCounts.ACTIVE, 0) <= 0
+                    && Counters.sum(connections, value, TargetAbi.ConnectionCounts.OPEN, 0) <= 0) {
+                removed.add(TargetAbi.ConnectionKey.LAYOUT.allocate().copyFrom(key));
+            }
+        });
+        removed.forEach(connections::remove);
+        removed.clear();
+        failures.forEach((key, _) -> {
+            int target = DiagnosisAbi.FailureKey.TARGET.getInt(key);
+            if (!knownProxies.contains(DiagnosisAbi.FailureKey.PROXY.getInt(key))
+                    || (target != 0 && !knownTargets.contains(target))) {
+                removed.add(DiagnosisAbi.FailureKey.LAYOUT.allocate().copyFrom(key));
+            }
+        });
+        removed.forEach(failures::remove);
         gone = 0;
     }
 }

@@ -7,7 +7,6 @@ import io.weir.dataplane.abi.NodeAbi.OwnAddress;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Collection;
 import java.util.HashMap;
@@ -50,9 +49,7 @@ public final class GuardTables {
         }
         remove(index);
         if (!uses.containsKey(address)) {
-            try (Arena arena = Arena.ofConfined()) {
-                hosts.update(OwnAddress.encode(address, arena), arena.allocateFrom(JAVA_INT, 1));
-            }
+            hosts.put(OwnAddress.encode(address), BpfMap.word(1));
         }
         uses.merge(address, 1, Integer::sum);
         targets.put(index, address);
@@ -71,15 +68,12 @@ public final class GuardTables {
     }
 
     private void delete(Collection<IpAddress> addresses) {
-        try (Arena arena = Arena.ofConfined()) {
-            addresses.forEach(address -> hosts.delete(OwnAddress.encode(address, arena)));
-        }
+        addresses.forEach(address -> hosts.remove(OwnAddress.encode(address)));
     }
 
     public Set<IpAddress> hosts() {
         Set<IpAddress> found = new HashSet<>();
-        hosts.forEach((key, _) ->
-                found.add(Addresses.read(key, OwnAddress.ADDRESS, Addresses.family(OwnAddress.FAMILY.getInt(key)))));
+        hosts.forEach((key, _) -> found.add(Addresses.read(key, OwnAddress.ADDRESS, OwnAddress.FAMILY)));
         return found;
     }
 

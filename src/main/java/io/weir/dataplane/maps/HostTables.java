@@ -1,8 +1,5 @@
 package io.weir.dataplane.maps;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-
 import io.weir.dataplane.abi.Addresses;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
@@ -13,7 +10,6 @@ import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.net.NetworkLink;
 import io.weir.linux.net.OwnAddresses;
 import io.weir.model.IpAddress;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -76,15 +72,13 @@ public final class HostTables {
 
     private void writeLinks(HostLinks host, Set<String> attached, Set<String> ours) {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
-        try (Arena arena = Arena.ofConfined()) {
-            host.links().forEach((index, link) -> {
-                int flags = host.flags(link)
-                        | (isOurs(host, link, ours) ? NodeAbi.LINK_OURS : 0)
-                        | (attached.contains(link.name()) ? NodeAbi.LINK_TRANSLATES : 0);
-                flags = isRefusing(index) ? flags & ~NodeAbi.LINK_REDIRECT : flags;
-                wanted.put(key(arena.allocateFrom(JAVA_INT, index)), bytes(linkValue(host, link, flags)));
-            });
-        }
+        host.links().forEach((index, link) -> {
+            int flags = host.flags(link)
+                    | (isOurs(host, link, ours) ? NodeAbi.LINK_OURS : 0)
+                    | (attached.contains(link.name()) ? NodeAbi.LINK_TRANSLATES : 0);
+            flags = isRefusing(index) ? flags & ~NodeAbi.LINK_REDIRECT : flags;
+            wanted.put(key(BpfMap.word(index)), bytes(linkValue(host, link, flags)));
+        });
         replace(links, wanted);
     }
 
@@ -127,10 +121,8 @@ public final class HostTables {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
         long[] slots = new long[NodeAbi.Settings.LOCAL_MACS.count()];
         int special = 0;
-        try (Arena arena = Arena.ofConfined()) {
-            for (long macKey : host.localMacs()) {
-                wanted.put(key(arena.allocateFrom(JAVA_LONG, macKey)), PRESENT);
-            }
+        for (long macKey : host.localMacs()) {
+            wanted.put(key(MemorySegment.ofArray(new long[] {macKey})), PRESENT);
         }
         for (NetworkLink link : host.links().values()) {
             int slot = NodeAbi.localMacSlot(link.index());
@@ -148,10 +140,8 @@ public final class HostTables {
 
     private void writeAddresses() {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
-        try (Arena arena = Arena.ofConfined()) {
-            for (byte[] address : OwnAddresses.all()) {
-                wanted.put(key(NodeAbi.OwnAddress.encode(IpAddress.ofBytes(address), arena)), PRESENT);
-            }
+        for (byte[] address : OwnAddresses.all()) {
+            wanted.put(key(NodeAbi.OwnAddress.encode(IpAddress.ofBytes(address))), PRESENT);
         }
         replace(addresses, wanted);
     }
@@ -163,16 +153,13 @@ public final class HostTables {
      */
     public static void writeServerMacs(BpfMap map, Map<IpAddress, List<byte[]>> macs) {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment struct = ServerMac.LAYOUT.allocate(arena);
-            macs.forEach((vip, servers) -> servers.forEach(mac -> {
-                struct.fill((byte) 0);
-                Addresses.write(struct, ServerMac.VIP, vip);
-                ServerMac.FAMILY.set(struct, Addresses.number(vip.family()));
-                struct.asSlice(ServerMac.MAC.offset()).copyFrom(MemorySegment.ofArray(mac));
-                wanted.put(key(struct), PRESENT);
-            }));
-        }
+        MemorySegment struct = ServerMac.LAYOUT.allocate();
+        macs.forEach((vip, servers) -> servers.forEach(mac -> {
+            struct.fill((byte) 0);
+            Addresses.write(struct, ServerMac.VIP, ServerMac.FAMILY, vip);
+            struct.asSlice(ServerMac.MAC.offset()).copyFrom(MemorySegment.ofArray(mac));
+            wanted.put(key(struct), PRESENT);
+        }));
         replace(map, wanted);
     }
 
@@ -185,10 +172,8 @@ public final class HostTables {
                 gone.add(known);
             }
         });
-        try (Arena arena = Arena.ofConfined()) {
-            wanted.forEach((key, value) -> map.update(copy(key.array(), arena), copy(value, arena)));
-            gone.forEach(key -> map.delete(copy(key.array(), arena)));
-        }
+        wanted.forEach((key, value) -> map.put(MemorySegment.ofArray(key.array()), MemorySegment.ofArray(value)));
+        gone.forEach(key -> map.remove(MemorySegment.ofArray(key.array())));
     }
 
     private static ByteBuffer key(MemorySegment memory) {
@@ -197,9 +182,5 @@ public final class HostTables {
 
     private static byte[] bytes(MemorySegment memory) {
         return memory.toArray(java.lang.foreign.ValueLayout.JAVA_BYTE);
-    }
-
-    private static MemorySegment copy(byte[] bytes, Arena arena) {
-        return arena.allocate(bytes.length, 8).copyFrom(MemorySegment.ofArray(bytes));
     }
 }

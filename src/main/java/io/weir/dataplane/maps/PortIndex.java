@@ -32,10 +32,8 @@ public final class PortIndex {
     /** Creates the index unless it exists, and enables it in the settings. */
     public static void create(Map<String, BpfMap> maps, Sizes sizes) {
         if (!exists(maps)) {
-            try (Arena arena = Arena.ofConfined();
-                    BpfMap index = BpfMap.innerArray("port_sets", SET_BYTES, sizes.portSets())) {
-                Objects.requireNonNull(maps.get(MapShape.PORT_INDEX))
-                        .update(arena.allocate(JAVA_INT), arena.allocateFrom(JAVA_INT, index.descriptor()));
+            try (BpfMap index = BpfMap.innerArray("port_sets", SET_BYTES, sizes.portSets())) {
+                Objects.requireNonNull(maps.get(MapShape.PORT_INDEX)).put(0, BpfMap.word(index.descriptor()));
             }
         }
         try (SettingsTable table = new SettingsTable(Objects.requireNonNull(maps.get(MapShape.SETTINGS)))) {

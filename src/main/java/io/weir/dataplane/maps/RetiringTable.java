@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.maps;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
 import io.weir.dataplane.abi.NodeAbi.RetiringLink;
 import io.weir.linux.bpf.BpfMap;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,8 +17,8 @@ record RetiringTable(BpfMap map) {
 
     private record Key(int interfaceIndex, int proxy) {
 
-        MemorySegment encode(Arena arena) {
-            MemorySegment key = RetiringLink.LAYOUT.allocate(arena);
+        MemorySegment encode() {
+            MemorySegment key = RetiringLink.LAYOUT.allocate();
             RetiringLink.INTERFACE.set(key, interfaceIndex);
             RetiringLink.PROXY.set(key, proxy);
             return key;
@@ -47,10 +44,8 @@ record RetiringTable(BpfMap map) {
         });
         Set<Key> gone = keys();
         gone.removeAll(wanted);
-        try (Arena arena = Arena.ofConfined()) {
-            wanted.forEach(key -> map.update(key.encode(arena), arena.allocateFrom(JAVA_INT, 1)));
-            gone.forEach(key -> map.delete(key.encode(arena)));
-        }
+        wanted.forEach(key -> map.put(key.encode(), BpfMap.word(1)));
+        gone.forEach(key -> map.remove(key.encode()));
     }
 
     private Set<Key> keys() {

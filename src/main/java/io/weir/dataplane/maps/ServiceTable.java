@@ -16,7 +16,6 @@ import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -57,41 +56,36 @@ final class ServiceTable {
     }
 
     void put(Image.ServiceKey key, Image.Service service) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment value = Service.LAYOUT.allocate(arena);
-            Service.PROXY.set(value, service.proxy());
-            Service.GROUP.set(value, service.group());
-            Service.FLAGS.set(value, Flag.bits(service.options().flags()));
-            Service.HELLO_TIMEOUT_MS.set(value, service.options().helloTimeout().toMillis());
-            Service.GUE_PORT.set(value, service.options().guePort());
-            Service.RETRIES.set(value, service.options().retries());
-            AccessLists.write(
-                    value, Service.ACCESS_LIST, service.options().access().id());
-            ProxyTable.write(Service.OPTIONS.slice(value, 0), service.options().proxyOptions());
-            for (IpAddress source : service.options().sources()) {
-                int half = source.family() == IpAddress.Family.V6 ? 1 : 0;
-                int count = (int) Service.SOURCE_COUNTS.get(value, half);
-                Service.SOURCES.set(value, half * FAMILY_SOURCES + count, sources.number(source));
-                Service.SOURCE_COUNTS.set(value, half, count + 1);
-            }
-            for (IpAddress vip : service.options().vips()) {
-                Service.VIPS.set(value, vip.family().ordinal(), sources.number(vip));
-            }
-            if (key.portBits() == 0) {
-                services.update(key(key, arena), value);
-            } else {
-                ranges.update(range(key, arena), value);
-            }
+        MemorySegment value = Service.LAYOUT.allocate();
+        Service.PROXY.set(value, service.proxy());
+        Service.GROUP.set(value, service.group());
+        Service.FLAGS.set(value, Flag.bits(service.options().flags()));
+        Service.HELLO_TIMEOUT_MS.set(value, service.options().helloTimeout().toMillis());
+        Service.GUE_PORT.set(value, service.options().guePort());
+        Service.RETRIES.set(value, service.options().retries());
+        AccessLists.write(value, Service.ACCESS_LIST, service.options().access().id());
+        ProxyTable.write(Service.OPTIONS.slice(value, 0), service.options().proxyOptions());
+        for (IpAddress source : service.options().sources()) {
+            int half = source.family() == IpAddress.Family.V6 ? 1 : 0;
+            int count = (int) Service.SOURCE_COUNTS.get(value, half);
+            Service.SOURCES.set(value, half * FAMILY_SOURCES + count, sources.number(source));
+            Service.SOURCE_COUNTS.set(value, half, count + 1);
+        }
+        for (IpAddress vip : service.options().vips()) {
+            Service.VIPS.set(value, vip.family().ordinal(), sources.number(vip));
+        }
+        if (key.portBits() == 0) {
+            services.put(key(key), value);
+        } else {
+            ranges.put(range(key), value);
         }
     }
 
     void remove(Image.ServiceKey key) {
-        try (Arena arena = Arena.ofConfined()) {
-            if (key.portBits() == 0) {
-                services.delete(key(key, arena));
-            } else {
-                ranges.delete(range(key, arena));
-            }
+        if (key.portBits() == 0) {
+            services.remove(key(key));
+        } else {
+            ranges.remove(range(key));
         }
     }
 
@@ -153,13 +147,11 @@ final class ServiceTable {
     }
 
     void put(Image.RouteKey key, Image.Route route) {
-        try (Arena arena = Arena.ofConfined()) {
-            routes.update(key(key, arena), value(route, arena));
-        }
+        routes.put(key(key), value(route));
     }
 
-    static MemorySegment value(Image.Route route, Arena arena) {
-        MemorySegment value = Route.LAYOUT.allocate(arena);
+    static MemorySegment value(Image.Route route) {
+        MemorySegment value = Route.LAYOUT.allocate();
         Route.GROUP.set(value, route.group());
         Route.FLAGS.set(value, route.persistent() ? Flag.PERSISTENT.bit() : 0);
         return value;
@@ -170,9 +162,7 @@ final class ServiceTable {
     }
 
     void remove(Image.RouteKey key) {
-        try (Arena arena = Arena.ofConfined()) {
-            routes.delete(key(key, arena));
-        }
+        routes.remove(key(key));
     }
 
     Map<Image.RouteKey, Image.Route> routes() {
@@ -187,22 +177,19 @@ final class ServiceTable {
         return found;
     }
 
-    private static MemorySegment key(Image.ServiceKey key, Arena arena) {
-        MemorySegment struct = ServiceKey.LAYOUT.allocate(arena);
-        key.address().ifPresent(address -> {
-            Addresses.write(struct, ServiceKey.ADDRESS, address);
-            ServiceKey.FAMILY.set(struct, Addresses.number(address.family()));
-        });
+    private static MemorySegment key(Image.ServiceKey key) {
+        MemorySegment struct = ServiceKey.LAYOUT.allocate();
+        key.address().ifPresent(address -> Addresses.write(struct, ServiceKey.ADDRESS, ServiceKey.FAMILY, address));
         ServiceKey.INTERFACE.set(struct, key.interfaceIndex());
         ServiceKey.PORT.set(struct, key.port());
         ServiceKey.PROTOCOL.set(struct, key.protocol().number());
         return struct;
     }
 
-    private static MemorySegment range(Image.ServiceKey key, Arena arena) {
-        MemorySegment struct = RangeKey.LAYOUT.allocate(arena);
+    private static MemorySegment range(Image.ServiceKey key) {
+        MemorySegment struct = RangeKey.LAYOUT.allocate();
         RangeKey.PREFIX_LENGTH.set(struct, RANGE_BITS + key.portBits());
-        RangeKey.LISTENER.slice(struct, 0).copyFrom(key(key, arena));
+        RangeKey.LISTENER.slice(struct, 0).copyFrom(key(key));
         return struct;
     }
 
@@ -218,8 +205,8 @@ final class ServiceTable {
                 Protocol.ofNumber(ServiceKey.PROTOCOL.getInt(struct)));
     }
 
-    private static MemorySegment key(Image.RouteKey key, Arena arena) {
-        MemorySegment struct = RouteKey.LAYOUT.allocate(arena);
+    private static MemorySegment key(Image.RouteKey key) {
+        MemorySegment struct = RouteKey.LAYOUT.allocate();
         boolean v6 = key.source().address().family() == IpAddress.Family.V6;
         RouteKey.PREFIX_LENGTH.set(struct, SCOPE_BITS + key.source().prefixLength());
         RouteKey.SCOPE.set(struct, key.proxy() * 2L + (v6 ? 1 : 0));

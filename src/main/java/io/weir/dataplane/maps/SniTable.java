@@ -5,7 +5,6 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import io.weir.dataplane.abi.ServiceAbi.SniKey;
 import io.weir.engine.image.Image;
 import io.weir.linux.bpf.BpfMap;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -32,16 +31,12 @@ final class SniTable {
 
     void put(Image.SniKey key, Image.Route route) {
         forgetOrphans();
-        try (Arena arena = Arena.ofConfined()) {
-            routes.update(key(key, arena), ServiceTable.value(route, arena));
-        }
+        routes.put(key(key), ServiceTable.value(route));
     }
 
     void remove(Image.SniKey key) {
         forgetOrphans();
-        try (Arena arena = Arena.ofConfined()) {
-            routes.delete(key(key, arena));
-        }
+        routes.remove(key(key));
     }
 
     Map<Image.SniKey, Image.Route> read() {
@@ -74,8 +69,8 @@ final class SniTable {
         mayHaveOrphans = false;
     }
 
-    private static MemorySegment key(Image.SniKey key, Arena arena) {
-        MemorySegment struct = SniKey.LAYOUT.allocate(arena);
+    private static MemorySegment key(Image.SniKey key) {
+        MemorySegment struct = SniKey.LAYOUT.allocate();
         SniKey.PROXY.set(struct, key.proxy());
         struct.setString(SniKey.NAME.offset(), key.name());
         return struct;

@@ -10,7 +10,6 @@ import io.weir.dataplane.abi.NodeAbi;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.IpAddress;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Arrays;
@@ -102,9 +101,8 @@ public final class SourceTable {
     }
 
     private void write(int number, IpAddress address) {
-        try (Arena arena = Arena.ofConfined();
-                SettingsTable table = new SettingsTable(settings)) {
-            sources.put(number, NodeAbi.OwnAddress.encode(address, arena));
+        try (SettingsTable table = new SettingsTable(settings)) {
+            sources.put(number, NodeAbi.OwnAddress.encode(address));
             table.addToVipFilter(Optional.of(address));
         }
     }

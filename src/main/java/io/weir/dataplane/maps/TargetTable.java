@@ -34,31 +34,28 @@ public final class TargetTable {
     }
 
     void put(int index, Endpoint endpoint) {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment number = arena.allocateFrom(JAVA_INT, index);
-            MemorySegment value = Target.LAYOUT.allocate(arena);
-            Addresses.write(value, Target.ADDRESS, endpoint.address());
-            Target.PORT.set(value, endpoint.port());
-            Target.FAMILY.set(value, Addresses.number(endpoint.address().family()));
-            Target.INTERFACE.set(value, zone(endpoint));
 
-            if (Target.FAMILY.get(targets.get(index)) == 0) {
-                // Reset the counters, because a removed target may have used this index before.
-                counters.update(number, arena.allocate(counters.valueSize(), 8));
-            }
-            targets.update(number, value);
-            indices.update(key(endpoint, arena), number);
+        MemorySegment value = Target.LAYOUT.allocate();
+        Addresses.write(value, Target.ADDRESS, Target.FAMILY, endpoint.address());
+        Target.PORT.set(value, endpoint.port());
+        Target.INTERFACE.set(value, zone(endpoint));
+
+        if (Target.FAMILY.get(targets.get(index)) == 0) {
+            // Reset the counters, because a removed target may have used this index before.
+            counters.put(index, MemorySegment.ofArray(new byte[counters.valueSize()]));
         }
+        targets.put(index, value);
+        indices.put(key(endpoint), BpfMap.word(index));
     }
 
     void remove(int index, Endpoint endpoint) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment key = key(endpoint, arena);
+            MemorySegment key = TargetKey.LAYOUT.allocate(arena).copyFrom(key(endpoint));
             MemorySegment storedIndex = arena.allocate(JAVA_INT);
             if (indices.lookup(key, storedIndex) && storedIndex.get(JAVA_INT, 0) == index) {
                 indices.delete(key);
             }
-            targets.update(arena.allocateFrom(JAVA_INT, index), Target.LAYOUT.allocate(arena));
+            targets.put(index, Target.LAYOUT.allocate());
         }
     }
 
@@ -118,11 +115,10 @@ public final class TargetTable {
                 .orElse(0);
     }
 
-    private static MemorySegment key(Endpoint endpoint, Arena arena) {
-        MemorySegment key = TargetKey.LAYOUT.allocate(arena);
-        Addresses.write(key, TargetKey.ADDRESS, endpoint.address());
+    private static MemorySegment key(Endpoint endpoint) {
+        MemorySegment key = TargetKey.LAYOUT.allocate();
+        Addresses.write(key, TargetKey.ADDRESS, TargetKey.FAMILY, endpoint.address());
         TargetKey.PORT.set(key, endpoint.port());
-        TargetKey.FAMILY.set(key, Addresses.number(endpoint.address().family()));
         return key;
     }
 }

@@ -147,20 +147,35 @@ public final class BpfMap implements AutoCloseable {
         }
     }
 
-    /** Writes the value for a 32-bit key. The value may be on the heap. */
-    public void put(int key, MemorySegment value) {
+    /** Creates or replaces an entry. The key and the value may be on the heap. */
+    public void put(MemorySegment key, MemorySegment value) {
         try (Arena arena = Arena.ofConfined()) {
-            update(
-                    arena.allocateFrom(JAVA_INT, key),
-                    arena.allocate(value.byteSize(), 8).copyFrom(value));
+            update(offHeap(key, arena), offHeap(value, arena));
         }
     }
 
-    /** Deletes a 32-bit key, if it exists. */
-    public void remove(int key) {
+    public void put(int key, MemorySegment value) {
+        put(word(key), value);
+    }
+
+    /** Deletes a key, if it exists. The key may be on the heap. */
+    public void remove(MemorySegment key) {
         try (Arena arena = Arena.ofConfined()) {
-            delete(arena.allocateFrom(JAVA_INT, key));
+            delete(offHeap(key, arena));
         }
+    }
+
+    public void remove(int key) {
+        remove(word(key));
+    }
+
+    /** Returns a 32-bit key or value on the heap. */
+    public static MemorySegment word(int number) {
+        return MemorySegment.ofArray(new int[] {number});
+    }
+
+    private static MemorySegment offHeap(MemorySegment memory, Arena arena) {
+        return arena.allocate(memory.byteSize(), 8).copyFrom(memory);
     }
 
     /** Deletes a key, and returns whether it existed. */

@@ -45,10 +45,7 @@ public final class BpfProgram implements AutoCloseable {
 
     /** Stores the program in a program array, for {@code bpf_tail_call}. */
     public void putInto(BpfMap programArray, int index) {
-        try (Arena arena = Arena.ofConfined()) {
-            programArray.update(
-                    arena.allocateFrom(JAVA_INT, index), arena.allocateFrom(JAVA_INT, descriptor()), BpfMap.ANY);
-        }
+        programArray.put(index, BpfMap.word(descriptor()));
     }
 
     /**
