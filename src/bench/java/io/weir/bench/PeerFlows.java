@@ -89,8 +89,8 @@ final class PeerFlows implements Part {
         Map<String, Map<String, Samples>> nanos = new LinkedHashMap<>();
         for (Addresses net : List.of(Addresses.V4, Addresses.V6)) {
             String contender = net.v4() ? "v4" : "v6";
-            try (WeirTables weir = WeirTables.withPeers(CONNECTIONS, wire);
-                    ShadowTable shadows = weir.shadows()) {
+            try (WeirTables weir = WeirTables.withPeers(CONNECTIONS, wire)) {
+                ShadowTable shadows = weir.shadows();
                 each(nanos, "told for the first time", contender, () -> put(shadows, net));
                 each(nanos, "told again", contender, () -> put(shadows, net));
                 each(nanos, "walked over", contender, () -> shadows.removeIf(PEER, flow -> false));
@@ -153,8 +153,8 @@ final class PeerFlows implements Part {
      */
     private static void packets(Driver driver, WeirTables.Wire wire, Addresses net, Effort effort, Consumer<Row> rows) {
         try (WeirTables without = new WeirTables(CONNECTIONS, wire);
-                WeirTables with = WeirTables.withPeers(CONNECTIONS, wire);
-                ShadowTable shadows = with.shadows()) {
+                WeirTables with = WeirTables.withPeers(CONNECTIONS, wire)) {
+            ShadowTable shadows = with.shadows();
             put(shadows, net);
             driver.goOnFrom(CONNECTIONS); // skips the clients whose flows are already in the table
             driver.install(PEERLESS, without.xdp());

@@ -128,8 +128,6 @@ final class Sync implements Part {
             back.close();
             one.close();
             two.close();
-            shadowsOfOne.close();
-            shadowsOfTwo.close();
         }
     }
 

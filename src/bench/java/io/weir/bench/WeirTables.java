@@ -65,6 +65,7 @@ final class WeirTables implements AutoCloseable {
     static final int UDP = 17;
     private static final int DAY_SECONDS = 86_400;
 
+    private final List<FlowCommands> shadowCommands = new ArrayList<>();
     private final BpfObjects objects;
     private final Sizes sizes;
     private final Arena arena = Arena.ofShared();
@@ -146,7 +147,9 @@ final class WeirTables implements AutoCloseable {
 
     /** Returns a view of the flows replicated from peers. {@code proxies} maps each proxy's number to its name. */
     ShadowTable shadows(Map<Integer, String> proxies) {
-        return ShadowTables.of(objects, wire.hz(), () -> proxies);
+        FlowCommands commands = new FlowCommands(objects);
+        shadowCommands.add(commands);
+        return ShadowTables.of(objects, commands, wire.hz(), () -> proxies);
     }
 
     /** Adds established flows whose last packet was at time {@code jiffies}. */
@@ -368,6 +371,7 @@ final class WeirTables implements AutoCloseable {
 
     @Override
     public void close() {
+        shadowCommands.forEach(FlowCommands::close);
         orders.forEach(FlowCommands::close);
         objects.close();
         arena.close();

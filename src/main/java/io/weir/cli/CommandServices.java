@@ -4,8 +4,8 @@ import io.weir.config.setup.Network;
 import io.weir.model.Desired;
 import io.weir.model.NodeLocation;
 import io.weir.model.Settings;
+import io.weir.node.Daemon;
 import io.weir.node.RunRequest;
-import io.weir.node.RunningNode;
 import io.weir.node.host.Finding;
 import java.io.Console;
 import java.nio.file.Path;
@@ -99,7 +99,7 @@ public interface CommandServices {
     Desired fromFlags(List<String> interfaces, int port, String target);
 
     /** Starts a node: attaches the data path, or takes over an existing one. Returns once packets are forwarded. */
-    RunningNode start(RunRequest request);
+    Daemon start(RunRequest request);
 
     /** Gives direct access to the node whose BPF objects are pinned under this path, bypassing the admin API. */
     PinnedNode pinned(Path pinPath);

@@ -12,7 +12,6 @@ import io.weir.engine.image.ServiceOptions;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Settings;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -32,7 +31,7 @@ final class HostSetup {
     private final HostTables tables;
     private final Sysctls sysctls;
     private final StackedDevices stacked;
-    private final List<String> changes = new ArrayList<>();
+
     private boolean hasIpv6Target;
     private boolean hasLoopbackTarget;
     private boolean hasNatListener;
@@ -105,10 +104,6 @@ final class HostSetup {
         prepareStacked();
     }
 
-    List<String> changes() {
-        return List.copyOf(changes);
-    }
-
     /** Whether IP forwarding is needed: true if any listener so far uses plain NAT, or if there is no listener yet. */
     private boolean forwards() {
         return hasNatListener || !hasOtherListener;
@@ -147,6 +142,5 @@ final class HostSetup {
 
     private void log(List<String> lines) {
         lines.forEach(line -> LOG.info("{}", line));
-        changes.addAll(lines);
     }
 }

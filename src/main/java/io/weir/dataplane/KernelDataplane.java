@@ -286,11 +286,6 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return KernelErrors.translate(() -> counters.tallies(targets));
     }
 
-    /** Returns one message for each sysctl that was changed. */
-    List<String> hostChanges() {
-        return host.changes();
-    }
-
     /** Returns the table of health checks. Any thread may use it until this object is closed. */
     public CheckTable checks() {
         return new CheckTable(objects.map(MapShape.CHECKS));
@@ -360,8 +355,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
                 loaded.jiffies(),
                 new ProxyNames(proxyNames),
                 tables.sources(),
-                sourceNat::createPortIndex,
-                () -> {}));
+                sourceNat::createPortIndex));
     }
 
     /**

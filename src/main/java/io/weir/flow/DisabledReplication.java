@@ -26,15 +26,6 @@ public final class DisabledReplication implements Replication {
     }
 
     @Override
-    public void opened(FlowRecord flow, long nanos) {}
-
-    @Override
-    public void closeFlagsChanged(FlowRecord flow, long nanos) {}
-
-    @Override
-    public void closed(FlowRecord flow, long nanos) {}
-
-    @Override
     public void frame(NodeId peer, byte[] frame) {
         Optional.ofNullable(links.get(peer)).ifPresent(DisabledReplication::sendSilence);
     }

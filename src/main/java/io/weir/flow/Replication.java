@@ -5,10 +5,10 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * Receives the inputs of flow replication: this node's flow events, the state of links, frames from peers, and
+ * Receives the inputs of flow replication: the state of links, frames from peers, and
  * membership changes. The methods may be called from any thread. Only {@link #frame} can block.
  */
-public interface Replication extends FlowListener {
+public interface Replication {
 
     /** How long other nodes wait before they take over the flows of a peer that has shut down cleanly. */
     Duration ABSENCE = Duration.ofSeconds(30);

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Runs flow replication on its own thread, which reads from two bounded queues. If the queue of flow events overflows,
  * all flows are sent to the peers again. If the queue of received frames is full, the link's reader thread blocks.
  */
-public final class ReplicationThread implements Replication, AutoCloseable {
+public final class ReplicationThread implements Replication, FlowListener, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationThread.class);
 

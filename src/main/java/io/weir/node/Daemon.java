@@ -41,7 +41,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The process that {@code weir run} starts: a {@link Node} with reloads, the admin API and the metrics listener. */
-public final class Daemon implements RunningNode, Configurations {
+public final class Daemon implements Configurations, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
 
@@ -111,7 +111,7 @@ public final class Daemon implements RunningNode, Configurations {
         source.filter(_ -> request.watch()).ifPresent(this::reloadIfChanged);
     }
 
-    @Override
+    /** Waits for the first health checks, then notifies systemd. Another thread may stop the node meanwhile. */
     public void awaitReady() {
         node.probes.awaitFirstChecks();
         systemd = SystemdNotifier.ofThisProcess(
@@ -212,7 +212,7 @@ public final class Daemon implements RunningNode, Configurations {
         return node.shared.invite(source.orElseThrow().file());
     }
 
-    @Override
+    /** Returns the active configuration, which can differ from the file; empty if it is not known. */
     public Optional<Desired> configuration() {
         return node.status().desired();
     }
@@ -232,7 +232,7 @@ public final class Daemon implements RunningNode, Configurations {
         }
     }
 
-    @Override
+    /** Returns one line for each interface, with the XDP or TC mode in which the data path is attached. */
     public List<String> attachments() {
         return node.operations.interfaces().list().stream()
                 .map(hook -> hook.interfaceName() + ": "
@@ -242,12 +242,13 @@ public final class Daemon implements RunningNode, Configurations {
                 .toList();
     }
 
-    @Override
+    /** Handles SIGHUP: reopens the log files, and requests a reload of the configuration without waiting for it. */
     public void onHangup() {
         node.statistics.reopenAccessLog();
         requests.request("SIGHUP");
     }
 
+    /** Stops the node. The data path keeps forwarding, unless the settings have {@code :on-stop :detach}. */
     @Override
     public void close() {
         systemd.ifPresent(SystemdNotifier::close);

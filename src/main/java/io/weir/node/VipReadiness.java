@@ -3,6 +3,7 @@ package io.weir.node;
 
 import io.weir.admin.ManagedNode;
 import io.weir.engine.RefusedException;
+import io.weir.engine.Scheduler;
 import io.weir.model.BgpStatus;
 import io.weir.model.Outage;
 import io.weir.node.bgp.Announcements;
@@ -46,8 +47,9 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
     private final Path pinPath;
     private final StandbyFile file;
     private final Announcer announcer;
+    private final Scheduler scheduler = new Scheduler();
     private volatile Optional<ReadyFile> ready = Optional.empty();
-    private Optional<VipFile> vips = Optional.empty();
+
     private volatile boolean isStandby;
 
     /** True while this node asks if its peers can take over. Keeps two nodes from entering standby at once. */
@@ -70,10 +72,10 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
     }
 
     synchronized void start() {
-        vips = Optional.of(new VipFile(pinPath, node::status, this::nodeAddresses));
+        VipFile.start(scheduler, pinPath, node::status, this::nodeAddresses);
         ready = Optional.of(new ReadyFile(
                 pinPath, node::status, this::starting, () -> standby().or(this::cannotForward)));
-        announcer.start();
+        announcer.start(scheduler);
         node.outages().poll();
     }
 
@@ -245,8 +247,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
     /** Stops the updates. The VIPs stay on this host, unless the node is configured to detach when it stops. */
     @Override
     public void close() {
-        announcer.close();
-        vips.ifPresent(VipFile::close);
+        scheduler.close();
         ready.ifPresent(ReadyFile::close);
         if (node.detachesOnStop()) {
             new Announcements(pinPath).withdraw();

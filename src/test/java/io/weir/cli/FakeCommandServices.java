@@ -10,8 +10,8 @@ import io.weir.model.NodeLocation;
 import io.weir.model.Protocol;
 import io.weir.model.Settings;
 import io.weir.model.TranslatedSource;
+import io.weir.node.Daemon;
 import io.weir.node.RunRequest;
-import io.weir.node.RunningNode;
 import io.weir.node.host.Finding;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -134,7 +134,7 @@ public final class FakeCommandServices implements CommandServices {
     }
 
     @Override
-    public RunningNode start(RunRequest request) {
+    public Daemon start(RunRequest request) {
         started = request.desired();
         throw new CommandFailure(ExitCode.FAILED, "started");
     }

@@ -68,8 +68,8 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
                 dataplane.apply(new Write.Attach(
                         "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.NATIVE)));
                 assertThat(sysctls()).isNotEqualTo(before);
-                assertThat(dataplane.hostChanges())
-                        .anyMatch(line -> line.contains("net.ipv4.conf.front.forwarding = 1"));
+                assertThat(before).contains("ipv4/conf/front/forwarding 0");
+                assertThat(sysctls()).contains("ipv4/conf/front/forwarding 1");
             }
             assertThat(Detach.everythingUnder(pins))
                     .contains("detached xdp@front", "detached tc-egress@front")

@@ -62,8 +62,8 @@ class PeerFlowsTest {
 
     @Test
     void replicated_flows_are_listed_as_local_flows_after_a_takeover() {
-        try (KernelDataplane dataplane = open(FLOWS);
-                ShadowTable shadows = dataplane.shadows(() -> PROXIES)) {
+        try (KernelDataplane dataplane = open(FLOWS)) {
+            ShadowTable shadows = dataplane.shadows(() -> PROXIES);
             try (OwnFlows.Walk unfinished = dataplane.ownFlows(() -> PROXIES).walk()) {
                 assertThat(unfinished.next(flow -> {}))
                         .as("a scan can be closed before its end")
@@ -107,13 +107,13 @@ class PeerFlowsTest {
     @Test
     void splice_offsets_of_a_replicated_flow_survive_restart_failover_and_resize() {
         Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(0xfedcba98, 0xc8));
-        try (KernelDataplane first = open(100);
-                ShadowTable shadows = first.shadows(() -> PROXIES)) {
+        try (KernelDataplane first = open(100)) {
+            ShadowTable shadows = first.shadows(() -> PROXIES);
             shadows.put(PEER, List.of(FlowCopies.withSplice(flow(1), splice)));
         }
         try (KernelDataplane second = open(100);
-                ShadowTable shadows = second.shadows(() -> PROXIES);
                 EventSource source = second.events()) {
+            ShadowTable shadows = second.shadows(() -> PROXIES);
             second.apply(new Write.PutParameters(new Image.Parameters(Settings.Timeouts.DEFAULT, true, false, 0)));
             assertThat(shadows.claim(PEER, flow -> flow.splice().equals(splice)))
                     .isEqualTo(1);
@@ -132,8 +132,8 @@ class PeerFlowsTest {
         Flow.Peer vip = flow(1).vip();
         Optional<TranslatedSource> source =
                 Optional.of(new TranslatedSource(new Flow.Peer(vip.address(), 20_000), false));
-        try (KernelDataplane dataplane = open(100);
-                ShadowTable shadows = dataplane.shadows(() -> PROXIES)) {
+        try (KernelDataplane dataplane = open(100)) {
+            ShadowTable shadows = dataplane.shadows(() -> PROXIES);
             assertThat(shadows.put(PEER, List.of(FlowCopies.withSource(flow(1), source)))
                             .refused())
                     .isEmpty();
@@ -146,8 +146,8 @@ class PeerFlowsTest {
     void table_of_replicated_flows_survives_a_restart_and_a_resize() {
         NodeId another = new NodeId("x".repeat(64));
         long table;
-        try (KernelDataplane before = open(100);
-                ShadowTable shadows = before.shadows(() -> PROXIES)) {
+        try (KernelDataplane before = open(100)) {
+            ShadowTable shadows = before.shadows(() -> PROXIES);
             shadows.noteTable(PEER, -4711);
             shadows.put(PEER, List.of(flow(0), flow(1)));
             shadows.put(another, List.of(flow(2)));
@@ -155,8 +155,8 @@ class PeerFlowsTest {
             assertThat(shadows.capacity()).isEqualTo(100);
         }
         assertThat(shadows()).isEqualTo(3);
-        try (KernelDataplane after = open(100);
-                ShadowTable shadows = after.shadows(() -> PROXIES)) {
+        try (KernelDataplane after = open(100)) {
+            ShadowTable shadows = after.shadows(() -> PROXIES);
             assertThat(after.ownFlows(() -> PROXIES).table()).isEqualTo(table);
             assertThat(shadows.owners()).containsExactly(PEER, another);
             assertThat(shadows.count(PEER)).isEqualTo(2);
@@ -167,8 +167,8 @@ class PeerFlowsTest {
             assertThat(shadows.owners()).containsExactly(new NodeId("new"), another);
         }
         // Opening with a larger size migrates the replicated flows to a new table.
-        try (KernelDataplane larger = open(200);
-                ShadowTable shadows = larger.shadows(() -> PROXIES)) {
+        try (KernelDataplane larger = open(200)) {
+            ShadowTable shadows = larger.shadows(() -> PROXIES);
             assertThat(shadows.capacity()).isEqualTo(200);
             assertThat(larger.ownFlows(() -> PROXIES).table()).isEqualTo(table);
             assertThat(shadows.size()).isEqualTo(2);
@@ -180,8 +180,8 @@ class PeerFlowsTest {
 
     @Test
     void target_with_only_replicated_flows_counts_as_in_use() {
-        try (KernelDataplane dataplane = open(100);
-                ShadowTable shadows = dataplane.shadows(() -> PROXIES)) {
+        try (KernelDataplane dataplane = open(100)) {
+            ShadowTable shadows = dataplane.shadows(() -> PROXIES);
             assertThat(dataplane.flowsOn(1)).isZero();
             shadows.put(PEER, List.of(flow(0), flow(2)));
             assertThat(dataplane.flowsOn(2)).isPositive(); // counts as in use until the first flow table scan
@@ -197,16 +197,16 @@ class PeerFlowsTest {
     @Test
     void replicated_flows_are_dropped_at_startup_if_their_peer_is_unknown_or_the_node_has_no_cluster() {
         try (KernelDataplane before = open(100);
-                ShadowTable shadows = before.shadows(() -> PROXIES);
                 BpfMap owners = BpfMap.open(pin(MapShape.SHADOW_OWNERS));
                 Arena arena = Arena.ofConfined()) {
+            ShadowTable shadows = before.shadows(() -> PROXIES);
             shadows.put(PEER, List.of(flow(0), flow(1)));
             shadows.put(new NodeId("another"), List.of(flow(2)));
             owners.update(
                     arena.allocateFrom(ValueLayout.JAVA_INT, 1), FlowCommandAbi.ShadowOwner.LAYOUT.allocate(arena));
         }
-        try (KernelDataplane after = open(100);
-                ShadowTable shadows = after.shadows(() -> PROXIES)) {
+        try (KernelDataplane after = open(100)) {
+            ShadowTable shadows = after.shadows(() -> PROXIES);
             assertThat(shadows.owners()).containsExactly(new NodeId("another"));
             assertThat(shadows.size()).isEqualTo(1);
             assertThat(shadows()).isEqualTo(1);
@@ -217,8 +217,8 @@ class PeerFlowsTest {
         try (KernelDataplane _ = KernelDataplane.open(alone, StubPrograms.files(), Set.of())) {
             assertThat(shadows()).as("without a cluster").isZero();
         }
-        try (KernelDataplane again = open(100);
-                ShadowTable shadows = again.shadows(() -> PROXIES)) {
+        try (KernelDataplane again = open(100)) {
+            ShadowTable shadows = again.shadows(() -> PROXIES);
             assertThat(shadows.size()).isZero();
             assertThat(shadows.owners()).isEmpty();
         }

@@ -64,6 +64,7 @@ public final class DataPath implements AutoCloseable {
     private final int connections;
     private final Installation installation;
     private final DataPathTables tables;
+    private final FlowCommands shadowCommands;
     private final ShadowTable shadows;
     private final boolean checksumComplete;
     private int room;
@@ -86,8 +87,10 @@ public final class DataPath implements AutoCloseable {
         this.objects = SpareObjects.take(connections);
         this.installation = new Installation(objects, surroundings);
         this.tables = new DataPathTables(objects);
+        this.shadowCommands = new FlowCommands(objects);
         this.shadows = ShadowTables.of(
                 objects,
+                shadowCommands,
                 Setup.HZ,
                 () -> Map.of(Setup.PROXY, Setup.PROXY_NAME, Setup.OTHER_PROXY, Setup.OTHER_PROXY_NAME));
         this.checksumComplete = knowsChecksumComplete();
@@ -478,7 +481,7 @@ public final class DataPath implements AutoCloseable {
 
     @Override
     public void close() {
-        shadows.close();
+        shadowCommands.close();
         tables.close();
         installation.close();
         SpareObjects.keep(objects, connections, hellos != null);

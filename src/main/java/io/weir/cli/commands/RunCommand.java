@@ -8,8 +8,8 @@ import io.weir.cli.render.ConfigurationSummary;
 import io.weir.model.Desired;
 import io.weir.model.Plural;
 import io.weir.model.Settings;
+import io.weir.node.Daemon;
 import io.weir.node.RunRequest;
-import io.weir.node.RunningNode;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -43,8 +43,8 @@ final class RunCommand extends Subcommand {
         Desired desired = request.desired();
         Privileges.require("run");
         Logger log = LoggerFactory.getLogger(RunCommand.class);
-        CompletableFuture<RunningNode> started = new CompletableFuture<>();
-        SignalHandlers.onHangup(() -> started.thenAccept(RunningNode::onHangup));
+        CompletableFuture<Daemon> started = new CompletableFuture<>();
+        SignalHandlers.onHangup(() -> started.thenAccept(Daemon::onHangup));
         AtomicBoolean stopping = new AtomicBoolean();
         CountDownLatch stopped = new CountDownLatch(1);
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> {
@@ -52,7 +52,7 @@ final class RunCommand extends Subcommand {
             stop(started, log, stopped(desired.settings()));
             stopped.countDown();
         }));
-        RunningNode node = start(services, request, started);
+        Daemon node = start(services, request, started);
         node.awaitReady();
         if (stopping.get()) {
             return ExitCode.DONE; // the shutdown hook ends the process
@@ -70,10 +70,9 @@ final class RunCommand extends Subcommand {
         return ExitCode.DONE;
     }
 
-    private static RunningNode start(
-            CommandServices services, RunRequest request, CompletableFuture<RunningNode> started) {
+    private static Daemon start(CommandServices services, RunRequest request, CompletableFuture<Daemon> started) {
         try {
-            RunningNode node = services.start(request);
+            Daemon node = services.start(request);
             started.complete(node);
             return node;
         } catch (RuntimeException failed) {
@@ -92,7 +91,7 @@ final class RunCommand extends Subcommand {
      * Stops the node. If the node is still starting, first waits until the start has finished, because a half-started
      * node cannot be stopped.
      */
-    private static void stop(CompletableFuture<RunningNode> started, Logger log, String stopped) {
+    private static void stop(CompletableFuture<Daemon> started, Logger log, String stopped) {
         try {
             started.get(START_TIMEOUT_SECONDS, TimeUnit.SECONDS).close();
             log.info(stopped);

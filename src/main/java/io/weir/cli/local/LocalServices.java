@@ -31,7 +31,6 @@ import io.weir.model.Settings;
 import io.weir.node.Daemon;
 import io.weir.node.Node;
 import io.weir.node.RunRequest;
-import io.weir.node.RunningNode;
 import io.weir.node.host.CarrierThreadWatch;
 import io.weir.node.host.Finding;
 import io.weir.node.host.HostObstacles;
@@ -241,7 +240,7 @@ public final class LocalServices implements CommandServices {
     }
 
     @Override
-    public RunningNode start(RunRequest request) {
+    public Daemon start(RunRequest request) {
         Desired desired = request.desired();
         return Failures.ofConfig(() -> Failures.ofKernel(() -> {
             if (desired.settings().control().adminApi().enabled()) {

@@ -24,18 +24,18 @@ import java.util.function.Predicate;
 
 /**
  * The flows that are replicated from peers (shadows). They are stored in the kernel's flow table, not on the Java heap.
- * They are changed by commands to a BPF program, because packets change the same table concurrently.
+ * They are changed by commands to a BPF program, because packets change the same table concurrently. They stay in the kernel for the next process, and the data path takes them over even while no process runs.
  *
  * <p>Any thread may read the counts. The other methods are not thread-safe.
  */
-public final class ShadowTable implements Shadows, AutoCloseable {
+public final class ShadowTable implements Shadows {
 
     private final BpfObjects objects;
     private final FlowCommands commands;
     private final FlowCommandCodec codec;
     private final SourceTable sources;
     private final ShadowOwners owners;
-    private final Runnable closing;
+
     private final Runnable createPortIndex;
     private boolean hasAskedForPortIndex;
 
@@ -44,7 +44,6 @@ public final class ShadowTable implements Shadows, AutoCloseable {
      *
      * @param objects the loaded programs, which must outlive this object
      * @param createPortIndex called before the first flow with a translated source port is stored
-     * @param closing called by {@link #close}
      */
     public ShadowTable(
             BpfObjects objects,
@@ -52,13 +51,12 @@ public final class ShadowTable implements Shadows, AutoCloseable {
             Jiffies jiffies,
             ProxyNames proxies,
             SourceTable sources,
-            Runnable createPortIndex,
-            Runnable closing) {
+            Runnable createPortIndex) {
         this.createPortIndex = createPortIndex;
         this.sources = sources;
         this.objects = objects;
         this.commands = commands;
-        this.closing = closing;
+
         this.codec = new FlowCommandCodec(jiffies, proxies);
         this.owners = new ShadowOwners(
                 objects.map(MapShape.SHADOW_OWNERS), number -> read(FlowCommandAbi.ShadowState.OWNED, number));
@@ -70,16 +68,9 @@ public final class ShadowTable implements Shadows, AutoCloseable {
 
     /** Drops all flows replicated from peers. A node that has left its cluster would otherwise keep them forever. */
     public static void forgetAll(BpfObjects objects, FlowCommands commands, Jiffies jiffies) {
-        try (ShadowTable table = new ShadowTable(
-                objects,
-                commands,
-                jiffies,
-                new ProxyNames(Map::of),
-                new SourceTable(objects::map),
-                () -> {},
-                () -> {})) {
-            table.owners().forEach(table::forget);
-        }
+        ShadowTable table = new ShadowTable(
+                objects, commands, jiffies, new ProxyNames(Map::of), new SourceTable(objects::map), () -> {});
+        table.owners().forEach(table::forget);
     }
 
     @Override
@@ -219,14 +210,5 @@ public final class ShadowTable implements Shadows, AutoCloseable {
 
     private long read(Field field, int index) {
         return field.get(objects.map(MapShape.SHADOW_STATE).get(0), index);
-    }
-
-    /**
-     * Closes this object, but leaves the replicated flows in the kernel for the next process. Even while no process
-     * runs, the data path takes over a replicated flow when a packet for that flow arrives.
-     */
-    @Override
-    public void close() {
-        closing.run();
     }
 }

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Announces or withdraws the VIPs according to readiness and target health, and polls BIRD's sessions. The {@link
  * SourcePrefixes} depend on readiness alone, because open connections need them whatever their targets' health.
  */
-public final class Announcer implements AutoCloseable {
+public final class Announcer {
 
     private static final Logger LOG = LoggerFactory.getLogger(Announcer.class);
     private static final Duration INTERVAL = Duration.ofMillis(250);
@@ -37,7 +37,7 @@ public final class Announcer implements AutoCloseable {
     private final Path pinPath;
     private final Supplier<Snapshot> snapshots;
     private final Supplier<Optional<String>> unready;
-    private final Scheduler scheduler = new Scheduler();
+
     private Optional<Announcements> routes = Optional.empty();
     private volatile BgpStatus status = BgpStatus.NONE;
 
@@ -48,7 +48,7 @@ public final class Announcer implements AutoCloseable {
         this.unready = unready;
     }
 
-    public void start() {
+    public void start(Scheduler scheduler) {
         scheduler.every("bgp", INTERVAL, this::poll);
     }
 
@@ -124,11 +124,5 @@ public final class Announcer implements AutoCloseable {
                                         target.weight() > 0 && !(target.reason() instanceof Weights.Reason.AllFailed))
                 ? Optional.empty()
                 : Optional.of(proxy.proxy().name() + " has no healthy target");
-    }
-
-    /** Stops polling. The VIPs stay announced. */
-    @Override
-    public void close() {
-        scheduler.close();
     }
 }

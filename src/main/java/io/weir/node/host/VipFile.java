@@ -19,33 +19,28 @@ import org.slf4j.LoggerFactory;
  * {@code ADDRESS/BITS INTERFACE}. keepalived runs the script {@code weir-vips} to add and remove the addresses. The
  * file outlives this process, so a failover needs no JVM.
  */
-public final class VipFile implements AutoCloseable {
+public final class VipFile {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipFile.class);
     private static final Duration INTERVAL = Duration.ofMillis(500);
 
-    private final LineFile file;
-    private final Supplier<Snapshot> snapshots;
-    private final Supplier<Set<String>> nodes;
-    private final Scheduler scheduler = new Scheduler();
+    private VipFile() {}
 
     /** @param nodes supplies the fixed addresses of the cluster's nodes, which keepalived must never move */
-    public VipFile(Path pinPath, Supplier<Snapshot> snapshots, Supplier<Set<String>> nodes) {
-        this.file = RuntimeFile.VIPS.of(pinPath);
-        this.snapshots = snapshots;
-        this.nodes = nodes;
+    public static void start(
+            Scheduler scheduler, Path pinPath, Supplier<Snapshot> snapshots, Supplier<Set<String>> nodes) {
+        LineFile file = RuntimeFile.VIPS.of(pinPath);
+        Runnable update = () -> update(file, snapshots.get(), nodes);
         try {
-            update();
+            update.run();
         } catch (RuntimeException failed) {
             LOG.debug("cannot list the VIPs yet; the scheduler retries", failed);
         }
-        scheduler.every("vips", INTERVAL, this::update);
+        scheduler.every("vips", INTERVAL, update);
     }
 
-    private void update() {
-        List<String> lines = snapshots
-                .get()
-                .desired()
+    private static void update(LineFile file, Snapshot snapshot, Supplier<Set<String>> nodes) {
+        List<String> lines = snapshot.desired()
                 .filter(desired -> desired.settings().control().vrrpNotifyFifo().isPresent())
                 .map(desired -> lines(desired, HostAddresses.read(), nodes.get()))
                 .orElse(List.of());
@@ -69,11 +64,5 @@ public final class VipFile implements AutoCloseable {
                                 .map(link -> address + "/" + address.family().bits() + " " + link)
                                 .stream())
                 .toList();
-    }
-
-    /** Stops updating the file, but does not remove it. */
-    @Override
-    public void close() {
-        scheduler.close();
     }
 }

@@ -125,7 +125,7 @@ public final class ClusterService implements AutoCloseable {
      */
     public void replicate(KernelDataplane dataplane, Supplier<Map<Integer, String>> proxyNames, OpenResources parts) {
         if (settings.sharesFlows()) {
-            ShadowTable shadows = parts.add(dataplane.shadows(proxyNames), ShadowTable::close);
+            ShadowTable shadows = dataplane.shadows(proxyNames);
             ReplicationThread thread = parts.add(
                     ReplicationThread.start(
                             membership.self(),

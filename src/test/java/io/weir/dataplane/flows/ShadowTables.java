@@ -13,15 +13,15 @@ public final class ShadowTables {
     private ShadowTables() {}
 
     /** @param hz the number of jiffies per second */
-    public static ShadowTable of(BpfObjects objects, int hz, Supplier<Map<Integer, String>> proxyNames) {
-        FlowCommands commands = new FlowCommands(objects);
+    public static ShadowTable of(
+            BpfObjects objects, FlowCommands commands, int hz, Supplier<Map<Integer, String>> proxyNames) {
+
         return new ShadowTable(
                 objects,
                 commands,
                 new Jiffies(hz),
                 new ProxyNames(proxyNames),
                 new SourceTable(objects::map),
-                () -> {},
-                commands::close);
+                () -> {});
     }
 }
