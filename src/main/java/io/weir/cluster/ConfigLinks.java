@@ -8,7 +8,6 @@ import io.weir.cluster.link.Links;
 import io.weir.model.NodeId;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 
@@ -40,8 +39,8 @@ public final class ConfigLinks {
 
     /** Returns the live peers, except those whose version is known to be too old to share configurations. */
     public Set<NodeId> peers() {
-        Set<NodeId> peers = new TreeSet<>(membership.present());
-        peers.removeIf(peer -> peer.equals(membership.self()) || !supportsConfig.getOrDefault(peer, true));
+        Set<NodeId> peers = membership.peers();
+        peers.removeIf(peer -> !supportsConfig.getOrDefault(peer, true));
         return peers;
     }
 

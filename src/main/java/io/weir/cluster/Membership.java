@@ -170,6 +170,13 @@ public final class Membership implements AutoCloseable {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
+    /** Returns the ids of the other alive or suspected members, as a new sorted set. */
+    public Set<NodeId> peers() {
+        Set<NodeId> peers = new TreeSet<>(present());
+        peers.remove(self());
+        return peers;
+    }
+
     public Subscription<MembershipEvent> subscribe(int capacity) {
         return events.subscribe(capacity);
     }

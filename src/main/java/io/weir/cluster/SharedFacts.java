@@ -25,7 +25,6 @@ import io.weir.policy.Decision;
 import io.weir.policy.FactCounts;
 import io.weir.policy.SharedFact;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -132,9 +131,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
                         "a frame of " + Plural.of(frame.length, "byte") + " from " + nameOf(peer) + " is malformed");
             }
         });
-        peers.present().stream()
-                .filter(peer -> !peer.equals(peers.self()))
-                .forEach(peer -> runLocked(() -> exchange.up(peer, readClock())));
+        peers.peers().forEach(peer -> runLocked(() -> exchange.up(peer, readClock())));
         Thread.ofVirtual().name("weir-facts").start(() -> run(events, peers, node));
         return this;
     }
@@ -170,8 +167,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
 
     /** Resynchronizes the set of peers with the member list, after membership events were lost. */
     private void reconcile(Membership peers) {
-        Set<NodeId> present = new HashSet<>(peers.present());
-        present.remove(peers.self());
+        Set<NodeId> present = peers.peers();
         runLocked(() -> {
             Set<NodeId> known = exchange.peers();
             known.stream().filter(peer -> !present.contains(peer)).forEach(peer -> exchange.died(peer, readClock()));

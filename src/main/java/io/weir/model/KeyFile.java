@@ -1,7 +1,5 @@
 package io.weir.model;
 
-import io.weir.model.SavedText.NoTextException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -16,11 +14,7 @@ public final class KeyFile {
 
     /** Extracts the key, removing the byte-order marks, blanks and line ends that editors add. */
     public static String text(byte[] file) {
-        try {
-            return text(SavedText.decode(file));
-        } catch (NoTextException noText) {
-            return text(new String(file, StandardCharsets.ISO_8859_1));
-        }
+        return text(SavedText.decodeOrLatin1(file));
     }
 
     /** Removes byte-order marks and surrounding blanks from a key that is given as a string. */

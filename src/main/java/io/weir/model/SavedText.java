@@ -55,6 +55,15 @@ public final class SavedText {
         return !text.isEmpty() && text.charAt(0) == MARK ? text.substring(1) : text;
     }
 
+    /** Like {@link #decode}, but falls back to Latin-1, for files whose comments may use any encoding. */
+    public static String decodeOrLatin1(byte[] file) {
+        try {
+            return decode(file);
+        } catch (NoTextException notUtf8) {
+            return new String(file, StandardCharsets.ISO_8859_1);
+        }
+    }
+
     /**
      * Detects the encoding. All supported files start with an ASCII character, so a zero in the first two bytes means
      * UTF-16 even without a byte-order mark.

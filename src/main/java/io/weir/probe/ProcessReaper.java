@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.probe;
 
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
+import io.weir.linux.KernelFile;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -110,22 +108,14 @@ public final class ProcessReaper implements AutoCloseable {
     }
 
     private static boolean isInSession(long pid, Set<Long> sessions) {
-        String stat = read(pid, "stat");
+        String stat = KernelFile.text("/proc/" + pid + "/stat");
         String[] fields = stat.substring(stat.lastIndexOf(')') + 1).strip().split(" ", SESSION_FIELD + 2);
         return fields.length > SESSION_FIELD && sessions.contains(Long.valueOf(fields[SESSION_FIELD]));
     }
 
     private static boolean hasMarker(long pid, Set<String> markers) {
         return !markers.isEmpty()
-                && Stream.of(read(pid, "environ").split("\0", -1)).anyMatch(markers::contains);
-    }
-
-    /** Reads a file in /proc/PID. Empty if the process is gone or belongs to another user. */
-    private static String read(long pid, String file) {
-        try {
-            return Files.readString(Path.of("/proc/" + pid, file), StandardCharsets.ISO_8859_1);
-        } catch (IOException unreadable) {
-            return "";
-        }
+                && Stream.of(KernelFile.text("/proc/" + pid + "/environ").split("\0", -1))
+                        .anyMatch(markers::contains);
     }
 }

@@ -5,7 +5,6 @@ import io.weir.model.Plural;
 import io.weir.model.SavedText;
 import io.weir.model.UnusableFileException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -59,22 +58,13 @@ public final class Keyring {
             if (Files.size(file) > MAX_FILE_BYTES) {
                 throw new IllegalStateException(what + " is too large: " + ALLOWED);
             }
-            return parse(what, text(Files.readAllBytes(file)));
+            return parse(what, SavedText.decodeOrLatin1(Files.readAllBytes(file)));
         } catch (NoSuchFileException e) {
             throw new IllegalStateException(what + " does not exist: create it, one key a line; " + ALLOWED, e);
         } catch (AccessDeniedException e) {
             throw new IllegalStateException(what + " " + KeyFile.NOT_READABLE, e);
         } catch (IOException e) {
             throw new IllegalStateException(what + " cannot be read: " + e.getMessage(), e);
-        }
-    }
-
-    /** Decodes a keyring file. Falls back to Latin-1, because comments in the file may use any encoding. */
-    private static String text(byte[] file) {
-        try {
-            return SavedText.decode(file);
-        } catch (SavedText.NoTextException notUtf8) {
-            return new String(file, StandardCharsets.ISO_8859_1);
         }
     }
 

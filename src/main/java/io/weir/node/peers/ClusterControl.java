@@ -94,25 +94,21 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
     @Override
     public SyncResult synchronise() {
         long deadline = System.nanoTime() + SyncResult.PATIENCE.toNanos();
-        Set<NodeId> peers = peers();
+        Set<NodeId> peers = service.membership().peers();
         service.facts().exchangeWithAll();
         CompletableFuture<Void> compared = service.compareFlows();
         await(() -> compared.isDone() && syncResult(peers).behind().isEmpty(), deadline);
-        return compared.isDone() ? syncResult(peers) : SyncResult.of(peers, peers(), _ -> true);
-    }
-
-    private Set<NodeId> peers() {
-        Membership membership = service.membership();
-        return membership.present().stream()
-                .filter(node -> !node.equals(membership.self()))
-                .collect(Collectors.toUnmodifiableSet());
+        return compared.isDone()
+                ? syncResult(peers)
+                : SyncResult.of(peers, service.membership().peers(), _ -> true);
     }
 
     /** Reports which peers are in sync. Reads the live peers last, to omit any peer that dies during this call. */
     private SyncResult syncResult(Set<NodeId> asked) {
         Set<NodeId> unsynchronized = service.facts().unsynchronizedPeers();
         ReplicationStatus flows = service.replication();
-        return SyncResult.of(asked, peers(), peer -> unsynchronized.contains(peer) || !flows.isInSync(peer));
+        return SyncResult.of(
+                asked, service.membership().peers(), peer -> unsynchronized.contains(peer) || !flows.isInSync(peer));
     }
 
     private static void await(BooleanSupplier condition, long deadline) {

@@ -277,9 +277,8 @@ public final class ClusterService implements AutoCloseable {
             return unfetched;
         }
         Map<NodeId, ReplicationStatus.Peer> peers = replication().peers();
-        return membership.present().stream()
+        return membership.peers().stream()
                 .filter(peer -> flows.isPresent()
-                        && !peer.equals(membership.self())
                         && !Optional.ofNullable(peers.get(peer))
                                 .map(known -> known.linked() && known.inSync())
                                 .orElse(false))

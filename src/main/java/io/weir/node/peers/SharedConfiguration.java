@@ -123,8 +123,7 @@ public final class SharedConfiguration implements AutoCloseable {
     /** Returns the configuration differences of each live peer, by name. A peer that does not respond maps to empty. */
     public Map<String, Optional<List<Change>>> differences() {
         Map<String, Optional<List<Change>>> found = new TreeMap<>();
-        membership.ifPresent(members -> members.present().stream()
-                .filter(peer -> !peer.equals(members.self()))
+        membership.ifPresent(members -> members.peers()
                 .forEach(peer ->
                         found.put(members.nameOf(peer), comparison.orElseThrow().difference(peer))));
         return found;
