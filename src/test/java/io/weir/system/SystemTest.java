@@ -5,17 +5,27 @@ import static io.weir.system.Feature.BGP;
 import static io.weir.system.Feature.CLIENTS_BEHIND_NAT;
 import static io.weir.system.Feature.CROSS_FAMILY;
 import static io.weir.system.Feature.DRAIN;
+import static io.weir.system.Feature.DUAL_STACK;
+import static io.weir.system.Feature.FULL_NAT;
 import static io.weir.system.Feature.GATEWAY;
+import static io.weir.system.Feature.GUE;
 import static io.weir.system.Feature.HAIRPIN;
+import static io.weir.system.Feature.IPIP;
+import static io.weir.system.Feature.IPV4;
 import static io.weir.system.Feature.KILL;
+import static io.weir.system.Feature.LARGE_DATAGRAMS;
 import static io.weir.system.Feature.LIST_EMPTY;
+import static io.weir.system.Feature.LONG;
 import static io.weir.system.Feature.MAX_CONNECTIONS;
 import static io.weir.system.Feature.ONE_SWITCH;
+import static io.weir.system.Feature.PER_DATAGRAM;
+import static io.weir.system.Feature.POWER_OFF;
 import static io.weir.system.Feature.PROXY_V1;
 import static io.weir.system.Feature.RESET_IDLE;
 import static io.weir.system.Feature.RESET_UNHEALTHY;
 import static io.weir.system.Feature.SERVER_STOPS_LISTENING;
 import static io.weir.system.Feature.SMALL_BACKLOG;
+import static io.weir.system.Feature.SOURCE_NETWORKS;
 import static io.weir.system.Feature.SPLIT;
 import static io.weir.system.Feature.STANDBY;
 import static io.weir.system.Feature.SYN_COOKIES;
@@ -36,20 +46,29 @@ class SystemTest {
 
     private static final Path ROOT = Path.of(System.getProperty("weir.root", "."));
 
-    /**
-     * Maps each seed to the features that it is meant to cover. In each scenario, one service has all of these
-     * features.
-     */
-    private static final Map<Long, Set<Feature>> SEEDS = Map.of(
-            4L, Set.of(GATEWAY, PROXY_V1, SMALL_BACKLOG, SYN_COOKIES, DRAIN, STANDBY, MAX_CONNECTIONS, RESET_IDLE),
-            22L, Set.of(ONE_SWITCH, HAIRPIN, CLIENTS_BEHIND_NAT, TWO_MASTERS, SPLIT, MAX_CONNECTIONS),
-            16L, Set.of(BGP, KILL, SERVER_STOPS_LISTENING, RESET_UNHEALTHY, LIST_EMPTY, CROSS_FAMILY));
+    /** Maps each seed to the sets of features that it is meant to cover. One of its services has each whole set. */
+    private static final Map<Long, List<Set<Feature>>> SEEDS = Map.of(
+            4L,
+            List.of(
+                    Set.of(GATEWAY, PROXY_V1, SMALL_BACKLOG, SYN_COOKIES, DRAIN, STANDBY, MAX_CONNECTIONS, RESET_IDLE),
+                    Set.of(LARGE_DATAGRAMS, GUE, DUAL_STACK),
+                    Set.of(LARGE_DATAGRAMS, CROSS_FAMILY)),
+            22L,
+            List.of(
+                    Set.of(ONE_SWITCH, HAIRPIN, CLIENTS_BEHIND_NAT, TWO_MASTERS, SPLIT, MAX_CONNECTIONS),
+                    Set.of(PER_DATAGRAM, CROSS_FAMILY)),
+            2_526_439L,
+            List.of(
+                    Set.of(BGP, KILL, SERVER_STOPS_LISTENING, RESET_UNHEALTHY, LIST_EMPTY, CROSS_FAMILY),
+                    Set.of(SOURCE_NETWORKS, FULL_NAT, LONG, POWER_OFF),
+                    Set.of(PER_DATAGRAM, LARGE_DATAGRAMS, IPIP, IPV4)));
 
     @Test
     void the_invariants_hold_in_each_network_topology() {
-        SEEDS.forEach((seed, features) -> assertThat(Scenario.of(seed).services())
-                .as("seed %d has another scenario now: choose one with %s", seed, features)
-                .anyMatch(service -> service.features().containsAll(features)));
+        SEEDS.forEach((seed, sets) ->
+                sets.forEach(features -> assertThat(Scenario.of(seed).services())
+                        .as("seed %d has another scenario now: choose one with %s", seed, sets)
+                        .anyMatch(service -> service.features().containsAll(features))));
 
         // Run the scenarios in parallel, because they spend most of their time waiting.
         List<CompletableFuture<Outcome>> trials = SEEDS.keySet().stream()
