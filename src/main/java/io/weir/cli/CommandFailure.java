@@ -1,6 +1,7 @@
 package io.weir.cli;
 
 import java.util.List;
+import java.util.function.Supplier;
 
 /** A command that failed. Each problem is one line that says what failed, where, and what to do. */
 public final class CommandFailure extends RuntimeException {
@@ -36,6 +37,15 @@ public final class CommandFailure extends RuntimeException {
 
     public static CommandFailure usage(String problem) {
         return new CommandFailure(ExitCode.USAGE, problem);
+    }
+
+    /** Runs the parser of an option's value. An {@link IllegalArgumentException} becomes a usage error. */
+    public static <T> T parsing(String option, Supplier<T> parser) {
+        try {
+            return parser.get();
+        } catch (IllegalArgumentException invalid) {
+            throw new CommandFailure(ExitCode.USAGE, option + ": " + invalid.getMessage(), invalid);
+        }
     }
 
     public static void refuseIf(boolean condition, String problem) {

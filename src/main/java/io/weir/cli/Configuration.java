@@ -3,6 +3,7 @@ package io.weir.cli;
 import io.weir.model.Desired;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * A valid configuration file. Each list entry is a one-line message.
@@ -24,6 +25,16 @@ public record Configuration(
         refusals = List.copyOf(refusals);
         warnings = List.copyOf(warnings);
         notes = List.copyOf(notes);
+    }
+
+    /** Returns a copy for the configuration that would really be served, with more warnings and notes. */
+    public Configuration with(Desired served, List<String> moreWarnings, List<String> moreNotes) {
+        return new Configuration(
+                served,
+                refusals,
+                Stream.concat(warnings.stream(), moreWarnings.stream()).toList(),
+                Stream.concat(notes.stream(), moreNotes.stream()).toList(),
+                unusableFiles);
     }
 
     /** @throws CommandFailure if a configured key or certificate is invalid */

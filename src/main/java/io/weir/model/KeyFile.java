@@ -1,6 +1,8 @@
 package io.weir.model;
 
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /** Reads a secret key that is stored as one line in a file. */
@@ -32,5 +34,14 @@ public final class KeyFile {
                 || folder != null && Files.isDirectory(folder)
                 || file.toString().matches(".*\\.[A-Za-z]{1,8}");
         return isName ? file.toString() : "(its name is not shown: it could be the key itself)";
+    }
+
+    /** Describes why a file cannot be read, without the file's name. */
+    public static String reason(Exception failed) {
+        return switch (failed) {
+            case NoSuchFileException _ -> "it does not exist";
+            case AccessDeniedException _ -> "permission denied";
+            default -> String.valueOf(failed.getMessage());
+        };
     }
 }

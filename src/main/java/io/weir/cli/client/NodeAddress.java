@@ -144,7 +144,7 @@ public record NodeAddress(
         } catch (IOException unreadable) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    what + " cannot be read: " + TrustedCertificates.reason(unreadable) + "; name another one",
+                    what + " cannot be read: " + KeyFile.reason(unreadable) + "; name another one",
                     unreadable);
         }
     }

@@ -75,7 +75,7 @@ public final class NodeClient {
 
     /** @param path the part of the URL after {@code /api/v1/} */
     public JsonNode get(String path) {
-        return call("GET", path, Optional.empty());
+        return json(send("GET", API + path, Optional.empty()));
     }
 
     /** Sends a GET without waiting for the response, so that requests can overlap. */
@@ -123,11 +123,11 @@ public final class NodeClient {
     }
 
     public JsonNode post(String path) {
-        return call("POST", path, Optional.empty());
+        return json(send("POST", API + path, Optional.empty()));
     }
 
     public JsonNode post(String path, Map<String, ?> body) {
-        return call("POST", path, Optional.of(body));
+        return json(send("POST", API + path, Optional.of(body)));
     }
 
     /**
@@ -149,11 +149,11 @@ public final class NodeClient {
     }
 
     public JsonNode put(String path) {
-        return call("PUT", path, Optional.empty());
+        return json(send("PUT", API + path, Optional.empty()));
     }
 
     public JsonNode put(String path, Map<String, ?> body) {
-        return call("PUT", path, Optional.of(body));
+        return json(send("PUT", API + path, Optional.of(body)));
     }
 
     /**
@@ -197,11 +197,7 @@ public final class NodeClient {
     }
 
     public JsonNode delete(String path) {
-        return call("DELETE", path, Optional.empty());
-    }
-
-    private JsonNode call(String method, String path, Optional<Map<String, ?>> body) {
-        return json(send(method, API + path, body));
+        return json(send("DELETE", API + path, Optional.empty()));
     }
 
     private JsonNode json(Response response) {

@@ -2,12 +2,11 @@ package io.weir.cli.client;
 
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
+import io.weir.model.KeyFile;
 import io.weir.model.PemFile;
 import java.io.IOException;
 import java.net.Socket;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -68,17 +67,8 @@ final class TrustedCertificates {
     private static CommandFailure unusable(Path file, Exception refused) {
         return new CommandFailure(
                 ExitCode.USAGE,
-                "the certificates in " + file + " cannot be used: " + reason(refused) + "; name a PEM file",
+                "the certificates in " + file + " cannot be used: " + KeyFile.reason(refused) + "; name a PEM file",
                 refused);
-    }
-
-    /** Describes an exception in words, without the file name. */
-    static String reason(Exception failed) {
-        return switch (failed) {
-            case NoSuchFileException _ -> "it does not exist";
-            case AccessDeniedException _ -> "permission denied";
-            default -> String.valueOf(failed.getMessage());
-        };
     }
 
     /**

@@ -28,13 +28,8 @@ final class ApplyCommand extends TextCommand {
     private boolean restore;
 
     @Override
-    boolean isRestore() {
-        return restore;
-    }
-
-    @Override
     int call(NodeClient node) {
-        apply(node, file, file.toString());
+        apply(node, file, file.toString(), restore);
         return ExitCode.DONE;
     }
 }

@@ -73,14 +73,13 @@ final class BackendCommand extends PrintingCommand {
                 .orElseThrow(() ->
                         CommandFailure.usage(config + " has no proxy '" + name + "'; weir check lists its proxies"));
         BackendDraft draft = BackendDraft.of(proxy, path(TunnelPath.fromThisHost(proxy, desired.settings())))
-                .orElseThrow(() -> new CommandFailure(ExitCode.USAGE, BackendDraft.notDsrMessage(name)));
+                .orElseThrow(() -> CommandFailure.usage(BackendDraft.notDsrMessage(name)));
         draft.missingSendersError().ifPresent(message -> {
-            throw new CommandFailure(ExitCode.USAGE, message);
+            throw CommandFailure.usage(message);
         });
 
-        ScriptView view = new ScriptView(draft.unitName(), draft.unit(), draft.commands());
         show(
-                view,
+                new ScriptView(draft.unitName(), draft.unit(), draft.commands()),
                 () -> out().print("""
                 # As root on each server of %s. The application must listen on %s, or on all addresses.
                 set -e
@@ -106,14 +105,8 @@ final class BackendCommand extends PrintingCommand {
         refuseIf(
                 mtu != null && (mtu < MIN_MTU || mtu > MAX_MTU),
                 "--mtu must be from " + MIN_MTU + " to " + MAX_MTU + ", not " + mtu);
-        try {
-            return new TunnelPath(
-                    senders.isEmpty()
-                            ? found.senders()
-                            : senders.stream().map(Cidr::parse).toList(),
-                    mtu == null ? found.mtu() : mtu);
-        } catch (IllegalArgumentException malformed) {
-            throw new CommandFailure(ExitCode.USAGE, "--from: " + malformed.getMessage(), malformed);
-        }
+        List<Cidr> named = CommandFailure.parsing(
+                "--from", () -> senders.stream().map(Cidr::parse).toList());
+        return new TunnelPath(named.isEmpty() ? found.senders() : named, mtu == null ? found.mtu() : mtu);
     }
 }

@@ -4,7 +4,6 @@ package io.weir.cli.commands;
 import static io.weir.cli.CommandFailure.refuseIf;
 
 import io.weir.cli.CommandFailure;
-import io.weir.cli.ExitCode;
 import io.weir.cli.setup.SetupQuestions;
 import io.weir.config.ConfigFile;
 import io.weir.config.setup.RoutedSources;
@@ -51,7 +50,7 @@ final class BgpOptions {
      * @param sources the values of --source-address
      */
     Optional<SetupRequest.Peering> peering(List<String> morePeers, List<String> sources) {
-        List<Cidr> networks = networks(sources);
+        List<Cidr> networks = CommandFailure.parsing("--source-address", () -> networks(sources));
         refuseIf(
                 routers.isEmpty() && !networks.isEmpty(),
                 "--source-address with a prefix length is for BGP: write the address alone, or add --bgp ROUTER");
@@ -86,17 +85,12 @@ final class BgpOptions {
     }
 
     private static List<Cidr> networks(List<String> sources) {
-        try {
-            return Settings.DEFAULT
-                    .withSourceNetworks(sources.stream()
-                            .filter(word -> word.contains("/"))
-                            .map(Cidr::parse)
-                            .distinct()
-                            .toList())
-                    .sourceNetworks();
-        } catch (IllegalArgumentException invalid) {
-            throw new CommandFailure(ExitCode.USAGE, "--source-address: " + invalid.getMessage());
-        }
+        List<Cidr> networks = sources.stream()
+                .filter(word -> word.contains("/"))
+                .map(Cidr::parse)
+                .distinct()
+                .toList();
+        return Settings.DEFAULT.withSourceNetworks(networks).sourceNetworks();
     }
 
     private static Optional<Long> number(String option, @Nullable Long number) {

@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
             "",
             "Also clears the alert about changes that were set aside after a cluster split."
         })
-final class ConfirmCommand extends RevisingCommand {
+final class ConfirmCommand extends NodeCommand {
 
     @Override
     int call(NodeClient node) {

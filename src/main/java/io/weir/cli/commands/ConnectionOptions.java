@@ -94,11 +94,7 @@ final class ConnectionOptions {
     }
 
     private static <T> Optional<T> parsed(String option, @Nullable String text, Function<String, T> parser) {
-        try {
-            return Optional.ofNullable(text).map(parser);
-        } catch (IllegalArgumentException invalid) {
-            throw new CommandFailure(ExitCode.USAGE, option + ": " + invalid.getMessage(), invalid);
-        }
+        return CommandFailure.parsing(option, () -> Optional.ofNullable(text).map(parser));
     }
 
     private static <E extends Enum<E>> E constant(E[] all, String text) {

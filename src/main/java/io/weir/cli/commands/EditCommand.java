@@ -31,7 +31,7 @@ final class EditCommand extends TextCommand {
             boolean isDone = false;
             try {
                 edit(file);
-                isDone = apply(node, file, "weir edit");
+                isDone = apply(node, file, "weir edit", false);
             } finally {
                 if (isDone) {
                     Files.delete(file);

@@ -2,6 +2,7 @@ package io.weir.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.weir.admin.routes.RevisionRoutes.RevisionResultView;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeAddress;
@@ -27,6 +28,16 @@ abstract class NodeCommand extends PrintingCommand {
 
     /** @return the exit code */
     abstract int call(NodeClient client);
+
+    /** Prints the changes of a new revision and their effects, and then the result. */
+    final int report(JsonNode response) {
+        show(response, RevisionResultView.class, result -> {
+            result.changes().forEach(change -> out().println(change.detailedLine()));
+            result.effects().forEach(out()::println);
+            out().println(result.message());
+        });
+        return ExitCode.DONE;
+    }
 
     /** Parses a target's address and port. Throws {@link CommandFailure} if the text is invalid. */
     static Endpoint target(String text) {

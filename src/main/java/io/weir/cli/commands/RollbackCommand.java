@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "rollback",
         description = {"Restore an earlier revision on all nodes", "", "The earlier text becomes a new revision."})
-final class RollbackCommand extends RevisingCommand {
+final class RollbackCommand extends NodeCommand {
 
     @Parameters(
             arity = "0..1",

@@ -1,8 +1,9 @@
 package io.weir.cli.commands;
 
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandleProxies;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
 
 /**
  * Handles signals for which the JVM has no public API. This class uses reflection, because direct use of {@code
@@ -17,25 +18,15 @@ final class SignalHandlers {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handler = Class.forName("sun.misc.SignalHandler");
-            InvocationHandler calls = (proxy, method, arguments) -> dispatch(proxy, method, arguments, action);
+            MethodHandle run = MethodHandles.publicLookup()
+                    .findVirtual(Runnable.class, "run", MethodType.methodType(void.class))
+                    .bindTo(action);
             Object listener =
-                    Proxy.newProxyInstance(SignalHandlers.class.getClassLoader(), new Class<?>[] {handler}, calls);
+                    MethodHandleProxies.asInterfaceInstance(handler, MethodHandles.dropArguments(run, 0, signal));
             signal.getMethod("handle", signal, handler)
                     .invoke(null, signal.getConstructor(String.class).newInstance("HUP"), listener);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("this Java cannot handle SIGHUP", e);
         }
-    }
-
-    private static Object dispatch(Object proxy, Method method, Object[] arguments, Runnable action) {
-        return switch (method.getName()) {
-            case "equals" -> proxy == arguments[0];
-            case "hashCode" -> System.identityHashCode(proxy);
-            case "toString" -> "SIGHUP";
-            default -> {
-                action.run();
-                yield 0; // the value is ignored, because SignalHandler.handle returns void
-            }
-        };
     }
 }

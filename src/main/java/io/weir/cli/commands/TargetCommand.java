@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Example: weir target add web 10.0.0.3:8080"
         })
-final class TargetCommand extends RevisingCommand {
+final class TargetCommand extends NodeCommand {
 
     @Parameters(index = "0", paramLabel = "ACTION", description = "add, remove or weight")
     private String action = "";

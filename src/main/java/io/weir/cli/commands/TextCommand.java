@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
  * A command that replaces the whole configuration with a new version (a revision). It validates the new text on all
  * nodes, shows the changes, and asks for confirmation.
  */
-abstract class TextCommand extends RevisingCommand {
+abstract class TextCommand extends NodeCommand {
 
     /**
      * Starts the comment that records the revision ID in a downloaded configuration. When the edited text is applied,
@@ -64,20 +64,19 @@ abstract class TextCommand extends RevisingCommand {
         return text + (text.endsWith("\n") ? "" : "\n") + lists + MARK + revision.id() + "\n";
     }
 
-    /** Whether to apply the text even if the configuration has changed since the text was downloaded. */
-    boolean isRestore() {
-        return false;
-    }
-
-    /** Applies the file's text. Returns true if it was applied, or if it would change nothing. */
-    final boolean apply(NodeClient node, Path file, String name) {
+    /**
+     * Applies the file's text. Returns true if it was applied, or if it would change nothing.
+     *
+     * @param isRestore whether to apply the text even if the configuration has changed since it was downloaded
+     */
+    final boolean apply(NodeClient node, Path file, String name, boolean isRestore) {
         String text = Failures.ofConfig(() -> ConfigFile.revisionText(file));
         refuseIf(
                 text.isBlank(),
                 "nothing has changed, because " + file + " is empty; a configuration is a map {:proxies […]}");
         Matcher mark = MARKED.matcher(text);
         Map<String, Object> body = new HashMap<>(Map.of("name", name));
-        if (mark.find() && !isRestore()) {
+        if (mark.find() && !isRestore) {
             body.put("parent", mark.group(1));
         }
         body.put("text", mark.replaceAll(""));

@@ -6,6 +6,7 @@ import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
@@ -40,7 +42,7 @@ public final class Demo implements AutoCloseable {
     private final List<DemoProcess> servers = new ArrayList<>();
     private final CountDownLatch removed = new CountDownLatch(1);
     private final long start = System.nanoTime();
-    private final DemoLock lock = DemoLock.acquire(LOCK);
+    private final LockFile.Held lock = acquire(LOCK);
     private final Path config;
 
     /** Prepares the demo. Fails if another demo is running. */
@@ -49,8 +51,34 @@ public final class Demo implements AutoCloseable {
         try {
             config = Files.createTempFile("weir-demo", ".edn");
         } catch (IOException e) {
-            lock.close();
+            release();
             throw new DemoFailure("cannot write a temporary file: " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Allows only one demo at a time, because all demos use the same namespaces and BPF pin paths. Throws {@link
+     * DemoFailure} if another demo is running, or the lock file is unusable.
+     */
+    static LockFile.Held acquire(LockFile file) {
+        try {
+            Optional<LockFile.Held> lock = file.tryLock(0);
+            if (lock.isPresent()) {
+                return lock.get();
+            }
+        } catch (OverlappingFileLockException here) {
+            // Another demo in this process holds the lock. The exception below reports that.
+        } catch (IOException e) {
+            throw new DemoFailure("cannot lock out other demos: " + e.getMessage(), e);
+        }
+        throw new DemoFailure("another demo is running: wait until it ends");
+    }
+
+    private void release() {
+        try {
+            lock.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -261,7 +289,7 @@ public final class Demo implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } finally {
-            lock.close();
+            release();
             removed.countDown();
         }
     }

@@ -24,6 +24,7 @@ import io.weir.engine.RefusedException;
 import io.weir.engine.Scheduler;
 import io.weir.engine.plan.TrialPlan;
 import io.weir.linux.PermissionAdvice;
+import io.weir.model.AdminApi;
 import io.weir.model.Cluster;
 import io.weir.model.Desired;
 import io.weir.model.NodeLocation;
@@ -42,7 +43,6 @@ import io.weir.node.reload.ReloadForecast;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -169,11 +169,10 @@ public final class LocalServices implements CommandServices {
     }
 
     private static Configuration warnedOfNames(Configuration read) {
-        List<String> warnings = new ArrayList<>(read.warnings());
-        TrialPlan.shortageWithNames(read.desired())
-                .ifPresent(line -> warnings.add(
-                        "'weir run' would refuse it if each host name had an address of its own: " + line));
-        return new Configuration(read.desired(), read.refusals(), warnings, read.notes(), read.unusableFiles());
+        List<String> warnings = TrialPlan.shortageWithNames(read.desired()).stream()
+                .map(line -> "'weir run' would refuse it if each host name had an address of its own: " + line)
+                .toList();
+        return read.with(read.desired(), warnings, List.of());
     }
 
     private static List<String> refusals(ConfigFile read) {
@@ -243,18 +242,18 @@ public final class LocalServices implements CommandServices {
     public Daemon start(RunRequest request) {
         Desired desired = request.desired();
         return Failures.ofConfig(() -> Failures.ofKernel(() -> {
-            if (desired.settings().control().adminApi().enabled()) {
-                AdminServer.requireFiles(desired.settings().control().adminApi());
+            AdminApi admin = desired.settings().control().adminApi();
+            if (admin.enabled()) {
+                AdminServer.requireFiles(admin);
             }
             CarrierThreadWatch.start(new Scheduler()); // never closed, because the shutdown needs virtual threads too
             // Starting the node waits for the kernel to zero the BPF maps. Meanwhile, load the admin server's classes
             // on another CPU.
-            CompletableFuture<Void> classes =
-                    desired.settings().control().adminApi().enabled()
-                            ? CompletableFuture.runAsync(
-                                    AdminServer::loadClasses,
-                                    Thread.ofPlatform().name("weir-warm-up").daemon()::start)
-                            : CompletableFuture.completedFuture(null);
+            CompletableFuture<Void> classes = admin.enabled()
+                    ? CompletableFuture.runAsync(
+                            AdminServer::loadClasses,
+                            Thread.ofPlatform().name("weir-warm-up").daemon()::start)
+                    : CompletableFuture.completedFuture(null);
             Node node = started(request);
             classes.exceptionally(_ -> null).join(); // ignore errors here; they recur when the admin server starts
             if (!listWarnings.isEmpty()) {

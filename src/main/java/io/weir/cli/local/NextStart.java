@@ -14,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** The configuration that a node would serve after its next start, for {@code weir check} and {@code weir doctor}. */
 final class NextStart {
@@ -32,7 +31,7 @@ final class NextStart {
             return StoredRevisions.exist(desired.settings().pinPath()) ? withRevision(own, file) : own;
         }
         return Files.isRegularFile(file) && !StoredList.usedBy(desired).isEmpty()
-                ? with(own, desired, NodeFile.atStart(file).listWarnings(), List.of())
+                ? own.with(desired, NodeFile.atStart(file).listWarnings(), List.of())
                 : own;
     }
 
@@ -43,21 +42,12 @@ final class NextStart {
                     .map(revision ->
                             "the node starts with revision " + revision.header().number() + ", which was checked")
                     .toList();
-            return with(own, stored.desired(), stored.listWarnings(), notes);
+            return own.with(stored.desired(), stored.listWarnings(), notes);
         } catch (IllegalStateException unusable) {
             if (!(unusable.getCause() instanceof AccessDeniedException)) {
                 throw new CommandFailure(ExitCode.USAGE, String.valueOf(unusable.getMessage()), unusable);
             }
-            return with(own, own.desired(), List.of("only the file was checked: " + unusable.getMessage()), List.of());
+            return own.with(own.desired(), List.of("only the file was checked: " + unusable.getMessage()), List.of());
         }
-    }
-
-    private static Configuration with(Configuration own, Desired desired, List<String> warnings, List<String> notes) {
-        return new Configuration(
-                desired,
-                own.refusals(),
-                Stream.concat(own.warnings().stream(), warnings.stream()).toList(),
-                Stream.concat(own.notes().stream(), notes.stream()).toList(),
-                own.unusableFiles());
     }
 }

@@ -22,10 +22,9 @@ public final class ConfigurationSummary {
 
     /** The listeners, as in {@code web on eth0 192.0.2.80:80, dns on eth0 *:53}. */
     public static String describe(Desired desired) {
-        return desired.proxies().isEmpty() ? "no proxy, so nothing is forwarded" : listeners(desired);
-    }
-
-    private static String listeners(Desired desired) {
+        if (desired.proxies().isEmpty()) {
+            return "no proxy, so nothing is forwarded";
+        }
         return desired.proxies().stream()
                 .map(proxy -> proxy.name() + " on "
                         + (proxy.listen().interfaces().isEmpty()

@@ -165,7 +165,7 @@ public final class SetupQuestions {
     private void requireReadableOption(Part part) {
         Question question = Question.of(part);
         question.error(words(part)).ifPresent(why -> {
-            throw new CommandFailure(ExitCode.USAGE, question.option() + ": " + why);
+            throw CommandFailure.usage(question.option() + ": " + why);
         });
     }
 
@@ -213,15 +213,13 @@ public final class SetupQuestions {
     /** Creates the error for an early end of input. If nothing was answered, the error names a missing option. */
     private CommandFailure unanswered(Question question) {
         Question missing = question.defaults().isEmpty() ? question : Question.of(Part.TARGETS);
-        return new CommandFailure(
-                ExitCode.USAGE,
-                "nothing was set up: "
-                        + (answers.isEmpty()
-                                ? missing.option() + " is missing"
-                                        + (missing.option().equals("--gateway")
-                                                ? "; with --mode full-nat a pair needs none"
-                                                : "")
-                                : "the input has ended"));
+        return CommandFailure.usage("nothing was set up: "
+                + (answers.isEmpty()
+                        ? missing.option() + " is missing"
+                                + (missing.option().equals("--gateway")
+                                        ? "; with --mode full-nat a pair needs none"
+                                        : "")
+                        : "the input has ended"));
     }
 
     private SetupRequest request() {
@@ -246,11 +244,9 @@ public final class SetupQuestions {
 
     /** @throws CommandFailure if a value of the option is not an address */
     public static List<IpAddress> addresses(String option, List<String> words) {
-        try {
-            return words.stream().map(SetupQuestions::address).distinct().toList();
-        } catch (IllegalArgumentException invalid) {
-            throw new CommandFailure(ExitCode.USAGE, option + ": " + invalid.getMessage());
-        }
+        return CommandFailure.parsing(
+                option,
+                () -> words.stream().map(SetupQuestions::address).distinct().toList());
     }
 
     private <T> List<T> parsed(Part part, Function<String, T> parser) {

@@ -104,8 +104,7 @@ public final class Switchover {
         Optional<IpAddress> own =
                 network.addressTowards(peer, vrrp.map(VrrpFile::addresses).orElse(List.of()));
         if (network.addresses().stream().anyMatch(held -> held.address().equals(peer))) {
-            throw new CommandFailure(
-                    ExitCode.USAGE,
+            throw CommandFailure.usage(
                     peer + " is an address of this host: --peer is the other load balancer's own address");
         }
         return Stream.concat(own.stream(), Stream.of(peer))

@@ -2,12 +2,11 @@
 package io.weir.config.keys;
 
 import io.weir.model.Cidr;
+import io.weir.model.KeyFile;
 import io.weir.model.Prefixes;
 import io.weir.model.SavedText;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
@@ -59,10 +58,7 @@ public final class PrefixFiles {
                 return Prefixes.of(parse(SavedText.decode(Files.readAllBytes(file))), file);
             }
         } catch (IOException unreadable) {
-            String why = unreadable instanceof NoSuchFileException
-                    ? "it does not exist"
-                    : unreadable instanceof AccessDeniedException ? "permission denied" : unreadable.getMessage();
-            throw new IllegalArgumentException("cannot read " + file + ": " + why, unreadable);
+            throw new IllegalArgumentException("cannot read " + file + ": " + KeyFile.reason(unreadable), unreadable);
         } catch (SavedText.NoTextException invalid) {
             throw new IllegalArgumentException(file + ": line " + invalid.line() + " " + invalid.getMessage(), invalid);
         } catch (IllegalArgumentException invalid) {

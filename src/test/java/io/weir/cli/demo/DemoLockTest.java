@@ -3,6 +3,7 @@ package io.weir.cli.demo;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.linux.files.LockFile;
+import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -13,11 +14,11 @@ class DemoLockTest {
     private Path directory;
 
     @Test
-    void one_demo_runs_at_a_time() {
+    void one_demo_runs_at_a_time() throws IOException {
         LockFile file = new LockFile(directory.resolve("run/demos.lock"), directory.resolve("run/demo.lock"));
-        DemoLock.acquire(file).close();
-        try (DemoLock _ = DemoLock.acquire(file)) {
-            assertThatThrownBy(() -> DemoLock.acquire(file))
+        Demo.acquire(file).close();
+        try (LockFile.Held _ = Demo.acquire(file)) {
+            assertThatThrownBy(() -> Demo.acquire(file))
                     .isInstanceOf(DemoFailure.class)
                     .hasMessage("another demo is running: wait until it ends");
         }
