@@ -7,7 +7,6 @@ import io.weir.config.ConfigTree;
 import io.weir.config.edn.Secrets;
 import io.weir.model.Desired;
 import io.weir.model.Settings;
-import io.weir.model.SourceRoute;
 import java.util.Map;
 import java.util.function.Supplier;
 
@@ -29,11 +28,6 @@ public final class ConfigCodec {
         Settings settings = desired.settings();
         return tree(
                 new Desired(desired.proxies(), settings.withCommands(Secrets.withoutArguments(settings.commands()))));
-    }
-
-    /** Parses a source route's client prefix or host name, as given in a URL. */
-    public static SourceRoute.Source source(String text) {
-        return checked(() -> ConfigParts.source(text));
     }
 
     /** Parses and normalizes an SNI route's server name, as given in a URL. */

@@ -156,7 +156,7 @@ public final class ConfigFile {
     }
 
     static ConfigFile read(Edn document, String fileName) {
-        Lines lines = Lines.of(document);
+        Lines lines = new Lines(document);
         ConfigFindings findings = new ConfigFindings();
         Desired desired = decode(new Value(document, "", findings), lines);
         if (!findings.errors().isEmpty()) {

@@ -19,9 +19,7 @@ public final class ConfigText {
 
     /** Formats a complete configuration file, including its secrets. */
     public static String of(Desired desired) {
-        ConfigText written = new ConfigText();
-        written.print(ConfigTree.of(desired), 0);
-        return written.text.append('\n').toString();
+        return indented(ConfigTree.of(desired), 0) + "\n";
     }
 
     /** Formats the whole configuration as one line, because indentation can make it five times as long. */

@@ -32,24 +32,22 @@ public record ConfigRoutes(ManagedNode node) {
         return List.of(
                 Route.post("reload", "Reload the configuration file atomically")
                         .query(DRY_RUN, "only report what would change", boolean.class)
-                        .answers(Shape.of(ReloadView.class))
-                        .by(request -> {
+                        .returns(ReloadView.class, request -> {
                             request.admitReload();
                             return answer(reload.file(request.flag(DRY_RUN)));
                         }),
                 Route.post("config", "Apply a configuration in the format of GET, until the next reload")
                         .query(DRY_RUN, "only report what would change", boolean.class)
                         .takes(Shape.config("Configuration"))
-                        .answers(Shape.of(ReloadView.class))
-                        .by(request -> {
+                        .returns(ReloadView.class, request -> {
                             Object body = request.body();
                             request.admitReload();
                             return answer(reload.sent(body, request.flag(DRY_RUN)));
                         }));
     }
 
-    private static RouteResponse answer(ManagedNode.Outcome outcome) {
-        return RouteResponse.ok(new ReloadView(true, outcome.message(), outcome.changes()));
+    private static ReloadView answer(ManagedNode.Outcome outcome) {
+        return new ReloadView(true, outcome.message(), outcome.changes());
     }
 
     private Desired desired() {

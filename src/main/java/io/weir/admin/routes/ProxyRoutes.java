@@ -85,7 +85,7 @@ record ProxyRoutes(ManagedNode node) {
     private ProxyView setWeight(Request request) {
         String name = request.path("name");
         node.proxy(name);
-        Optional<Source> source = request.query("source").map(ConfigCodec::source);
+        Optional<Source> source = request.query("source").map(ConfigParts::source);
         Optional<String> hostname = request.query("sni-hostname").map(ConfigCodec::sniHostname);
         if (source.isPresent() && hostname.isPresent()) {
             throw HttpError.invalid("?source", "write either source or sni-hostname");

@@ -55,9 +55,7 @@ public record RevisionRoutes(ManagedNode node) {
 
     List<Route> routes() {
         return List.of(
-                Route.get("revisions", "List the revisions, newest first")
-                        .answers(Shape.of(HistoryView.class))
-                        .by(_ -> history()),
+                Route.get("revisions", "List the revisions, newest first").returns(HistoryView.class, _ -> history()),
                 Route.get("revisions/{revision}", "Get the text of a revision")
                         .needs(Route.Access.CLIENTS)
                         .with("revision", "the revision's number or id, or current")
@@ -77,8 +75,7 @@ public record RevisionRoutes(ManagedNode node) {
                 Route.get("cluster/diff", "Compare the running configuration with the peers and the file")
                         .returns(DifferencesView.class, this::differences),
                 Route.post("cluster/invite", "Let one new node fetch the keyring within ten minutes")
-                        .answers(Shape.of(InvitationView.class))
-                        .by(_ -> invite()));
+                        .returns(InvitationView.class, _ -> invite()));
     }
 
     private static Route changing(String path, String summary) {
@@ -103,7 +100,7 @@ public record RevisionRoutes(ManagedNode node) {
                 .about(result.message());
     }
 
-    private RouteResponse history() {
+    private HistoryView history() {
         Agreement.View view = of(node).view();
         History history = view.history();
         Map<String, String> states = new HashMap<>();
@@ -111,11 +108,11 @@ public record RevisionRoutes(ManagedNode node) {
         history.lost().forEach(header -> states.put(header.id(), "lost"));
         view.refusal().ifPresent(refusal -> states.put(refusal.id(), "refused"));
         states.put(view.running(), "running");
-        return RouteResponse.ok(new HistoryView(
+        return new HistoryView(
                 history.newestFirst().stream()
                         .map(header -> view(header, states.getOrDefault(header.id(), "aside")))
                         .toList(),
-                of(node).secondsLeft()));
+                of(node).secondsLeft());
     }
 
     private static RevisionView view(Header header, String state) {
@@ -166,7 +163,7 @@ public record RevisionRoutes(ManagedNode node) {
      * Invites a new node to the cluster. An API key must be configured, because otherwise any user of this host could
      * use an invitation to obtain the cluster's keys.
      */
-    private RouteResponse invite() {
+    private InvitationView invite() {
         of(node); // throws if revisions are off, because only with them may the API reveal cluster keys
         AdminApi api = node.settings().control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
@@ -175,7 +172,6 @@ public record RevisionRoutes(ManagedNode node) {
                     "not-now",
                     "an invitation reveals the cluster's key: set an :api-key-file under :admin-api first");
         }
-        return RouteResponse.ok(
-                new InvitationView("weir setup " + node.configurations().invite()));
+        return new InvitationView("weir setup " + node.configurations().invite());
     }
 }

@@ -1,6 +1,5 @@
 package io.weir.admin.routes;
 
-import io.weir.admin.ConfigCodec;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.views.Views;
@@ -66,14 +65,14 @@ record SourceRoutes(ManagedNode node) {
     private RouteResponse remove(Request request) {
         String proxy = request.path("name");
         node.proxy(proxy);
-        Source source = ConfigCodec.source(request.path("source"));
+        Source source = ConfigParts.source(request.path("source"));
         node.operations().routes(proxy).remove(source);
         return RouteResponse.done("the route for " + source.text() + " is removed; established connections continue");
     }
 
     private SourceRouteView replaceTargets(Request request) {
         String proxy = request.path("name");
-        Source source = ConfigCodec.source(request.path("source"));
+        Source source = ConfigParts.source(request.path("source"));
         int replaced = find(proxy, source).targets().size();
         Proxy owner = node.proxy(proxy).proxy();
         node.operations().routes(proxy).replaceTargets(source, ProxyRoutes.group(node, request, owner, replaced));

@@ -3,6 +3,7 @@ package io.weir.admin.server;
 import io.javalin.Javalin;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
+import io.javalin.http.Handler;
 import io.javalin.http.HandlerType;
 import io.javalin.http.HttpResponseException;
 import io.javalin.util.JavalinException;
@@ -122,13 +123,10 @@ public final class AdminServer implements AutoCloseable {
         config.routes.exception(
                 HttpResponseException.class, (failed, context) -> refuse(context, HttpErrors.of(failed, status)));
         for (Route route : table.routes()) {
-            config.routes.addHttpHandler(
-                    HandlerType.findOrCreate(route.method().name()),
-                    route.pattern(),
-                    context -> answer(context, route, admission));
+            Handler handler = context -> answer(context, route, admission);
+            config.routes.addHttpHandler(HandlerType.findOrCreate(route.method().name()), route.pattern(), handler);
             if (route.method() == Method.GET) {
-                config.routes.addHttpHandler(
-                        HandlerType.HEAD, route.pattern(), context -> answer(context, route, admission));
+                config.routes.addHttpHandler(HandlerType.HEAD, route.pattern(), handler);
             }
         }
     }

@@ -211,12 +211,10 @@ public final class ClusterViews {
         Map<String, PeerView> peers = new TreeMap<>();
         status.nodes().stream()
                 .filter(node -> node.state().isPresent() && !status.node().equals(Optional.of(node.node())))
-                .forEach(node -> peers.put(node.node().name(), peerView(status, node.node())));
+                .map(ClusterNode::node)
+                .forEach(id -> peers.put(
+                        id.name(), new PeerView(!status.facts().undrawn().contains(id), peer(status, id))));
         return new ClusterSyncView(
                 status.isInSync(), flows(status), status.facts().counts(), peers);
-    }
-
-    private static PeerView peerView(ClusterStatus status, NodeId node) {
-        return new PeerView(!status.facts().undrawn().contains(node), peer(status, node));
     }
 }

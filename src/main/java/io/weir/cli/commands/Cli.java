@@ -33,7 +33,7 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Parses a command line, runs its command, and turns every failure into a one-line message and an exit code. */
-public final class Cli {
+public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
 
     /** A section of {@code weir --help}, with its commands by name. */
     private record Group(String heading, List<Map.Entry<String, Supplier<Object>>> commands) {}
@@ -85,16 +85,6 @@ public final class Cli {
             new Group(
                     "Manage the cluster",
                     List.of(entry("cluster", ClusterCommand::new), entry("standby", StandbyCommand::new))));
-
-    private final CommandServices services;
-    private final PrintWriter out;
-    private final PrintWriter err;
-
-    public Cli(CommandServices services, PrintWriter out, PrintWriter err) {
-        this.services = services;
-        this.out = out;
-        this.err = err;
-    }
 
     /** Runs a command line, and returns one of the {@link ExitCode} values. */
     public int run(String... arguments) {

@@ -44,7 +44,7 @@ final class ArpChecks {
                     .filter(address -> address.family() == IpAddress.Family.V4
                             && backend.endpoint().address().family() == IpAddress.Family.V4
                             && backend.proxy().directReturn().isPresent());
-            Optional<String> link = backend.interfaceIn(network);
+            Optional<String> link = network.interfaceTo(backend.endpoint());
             if (vip.isEmpty() || link.isEmpty()) {
                 continue;
             }

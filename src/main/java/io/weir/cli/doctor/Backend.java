@@ -2,7 +2,6 @@ package io.weir.cli.doctor;
 
 import static io.weir.node.host.Finding.problem;
 
-import io.weir.config.setup.Network;
 import io.weir.linux.net.Neighbours;
 import io.weir.model.Desired;
 import io.weir.model.Destination;
@@ -46,11 +45,6 @@ record Backend(Endpoint endpoint, Proxy proxy) {
 
     boolean hasTcp() {
         return proxy.listen().protocols().contains(Protocol.TCP);
-    }
-
-    /** The interface that leads to the backend; empty if there is no route, or if the backend is on this host. */
-    Optional<String> interfaceIn(Network network) {
-        return endpoint.zone().or(() -> network.interfaceTo(endpoint.address()));
     }
 
     /** Reports a backend with an unresolved MAC address. The caller must first send it a packet, to trigger ARP. */

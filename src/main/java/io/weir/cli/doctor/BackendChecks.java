@@ -66,7 +66,7 @@ public final class BackendChecks {
 
     private Optional<Finding> test(Backend backend) {
         try (RoutingTable routes = new RoutingTable()) {
-            if (backend.interfaceIn(network).isEmpty()
+            if (network.interfaceTo(backend.endpoint()).isEmpty()
                     && !routes.isOwn(backend.endpoint().address().bytes())) {
                 return Optional.of(
                         problem("there is no route to " + backend + ": correct its address, or add a route"));

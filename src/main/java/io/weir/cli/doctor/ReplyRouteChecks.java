@@ -56,7 +56,7 @@ record ReplyRouteChecks(Desired desired, Network network) {
                                 .anyMatch(prefix::contains)
                         && backend.endpoint().address().family()
                                 == prefix.address().family())
-                .flatMap(backend -> backend.interfaceIn(network).stream())
+                .flatMap(backend -> network.interfaceTo(backend.endpoint()).stream())
                 .filter(name -> !arrival.equals(Optional.of(name)))
                 .findFirst()
                 .map(name -> warning(prefix + " is announced to " + neighbor + ", which is not on " + name

@@ -55,7 +55,7 @@ final class RouteChecks {
     /** Tests the return route of each backend, except backends that run on this host. */
     List<Finding> examine(List<Backend> backends) {
         List<Trial> trials = backends.stream()
-                .flatMap(backend -> backend.interfaceIn(network).map(via -> trial(backend, via)).stream())
+                .flatMap(backend -> network.interfaceTo(backend.endpoint()).map(via -> trial(backend, via)).stream())
                 .toList();
         Map<SynProbe, String> probes = new HashMap<>();
         trials.forEach(trial -> Stream.concat(trial.direct().stream(), trial.clients().stream())

@@ -39,21 +39,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /** Checks that the VIPs are assigned correctly, either statically to this host or by keepalived. */
-public final class VipChecks {
+public record VipChecks(Desired desired, List<Held> addresses) {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
     /** The number of polls for an ARP reply. They last long enough for the kernel to repeat its ARP request. */
     private static final int ANSWER_POLLS = 12;
 
-    private final NetworkdChecks networkd = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
-    private final Desired desired;
-    private final List<Held> addresses;
-
-    public VipChecks(Desired desired, List<Held> addresses) {
-        this.desired = desired;
-        this.addresses = addresses;
-    }
+    private static final NetworkdChecks NETWORKD = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
 
     /** @param seesProcesses whether this user can see keepalived's process */
     public List<Finding> addresses(boolean seesProcesses) {
@@ -67,7 +60,7 @@ public final class VipChecks {
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
                         + held.get().interfaceName()));
                 if (fifo().isEmpty()) { // with a notify FIFO, a later check covers the VIPs in keepalived.conf
-                    networkd.of(vip, held.get().interfaceName(), HeldVips.hasVrrpSocket())
+                    NETWORKD.of(vip, held.get().interfaceName(), HeldVips.hasVrrpSocket())
                             .ifPresent(findings::add);
                 }
             } else if (unanswered.contains(vip)) {
@@ -170,7 +163,7 @@ public final class VipChecks {
         List<Finding> findings = new ArrayList<>(compare(file, vrrp.roles()));
         adverts(file).forEach(findings::add);
         file.devices()
-                .forEach((address, device) -> networkd.of(address, device, true).ifPresent(findings::add));
+                .forEach((address, device) -> NETWORKD.of(address, device, true).ifPresent(findings::add));
         if (findings.isEmpty()) {
             findings.add(good("keepalived runs, and " + file.path() + " has all VIPs"));
         }

@@ -103,7 +103,7 @@ public final class Switchover {
     private String seeds(IpAddress peer) {
         Optional<IpAddress> own =
                 network.addressTowards(peer, vrrp.map(VrrpFile::addresses).orElse(List.of()));
-        if (network.addresses().stream().anyMatch(held -> held.address().equals(peer))) {
+        if (network.holds(peer)) {
             throw CommandFailure.usage(
                     peer + " is an address of this host: --peer is the other load balancer's own address");
         }

@@ -7,23 +7,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Maps the path of a configuration value, such as {@code proxies[0].name}, to its line number in the file. */
-public final class Lines {
+public record Lines(Edn document) {
 
     /** The instance for a configuration that was not read from a file, and so has no line numbers. */
     public static final Lines NONE = new Lines(new Edn.Table(List.of(), 0));
 
     /** One step of a path: a key, or an index in brackets. */
     private static final Pattern STEP = Pattern.compile("\\.?([^.\\[\\]]+)|\\[([0-9]+)]");
-
-    private final Edn document;
-
-    private Lines(Edn document) {
-        this.document = document;
-    }
-
-    public static Lines of(Edn document) {
-        return new Lines(document);
-    }
 
     /**
      * The line of the value at a path. For a missing value, returns the line of the nearest enclosing map or vector.

@@ -82,10 +82,7 @@ public final class ClusterKeys {
     private static Kind<Optional<String>> nodeId() {
         String auto = "auto";
         Kind<String> text = Kind.text(Proxy.NAME_PATTERN, "node ids are 1 to 64 of A-Z a-z 0-9 . _ -, or \"auto\"");
-        return Kind.of(
-                value -> text.read(value).map(id -> Optional.of(id).filter(name -> !name.equals(auto))),
-                id -> id.orElse(auto),
-                text::schema);
+        return text.as(id -> Optional.of(id).filter(name -> !name.equals(auto)), id -> id.orElse(auto));
     }
 
     private static Gossip gossip(Keys<Gossip> keys) {

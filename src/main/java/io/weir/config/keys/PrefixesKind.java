@@ -45,13 +45,8 @@ final class PrefixesKind {
     private PrefixesKind() {}
 
     private static Optional<Prefixes> read(Value value, Prefixes named) {
-        if (value.edn().line() == Edn.NO_LINE) {
-            return Optional.of(named);
-        }
-        try {
-            return Optional.of(PrefixFiles.contentOf(named));
-        } catch (IllegalArgumentException invalid) {
-            return value.refuse(String.valueOf(invalid.getMessage()));
-        }
+        return value.edn().line() == Edn.NO_LINE
+                ? Optional.of(named)
+                : value.attempt(() -> PrefixFiles.contentOf(named));
     }
 }

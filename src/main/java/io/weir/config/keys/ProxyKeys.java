@@ -3,7 +3,6 @@ package io.weir.config.keys;
 import io.weir.config.keys.PoolKeys.Persistence;
 import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
-import io.weir.config.schema.Reader;
 import io.weir.config.schema.Structure;
 import io.weir.model.Announce;
 import io.weir.model.CircuitBreaker;
@@ -226,15 +225,8 @@ public final class ProxyKeys {
         Kind<Optional<List<IpAddress>>> listed = Kind.orAuto(Kind.atLeastOne(
                 Kind.vectorOf(Kind.hostAddress("write an address that the targets reach this host by"), ADDRESSES_HINT),
                 ADDRESSES_HINT));
-        Reader<List<IpAddress>> reader = value -> listed.read(value).flatMap(some -> {
-            try {
-                return Optional.of(Settings.DEFAULT
-                        .withSourceAddresses(some.orElse(List.of()))
-                        .sourceAddresses());
-            } catch (IllegalArgumentException refused) {
-                return value.refuse(String.valueOf(refused.getMessage()));
-            }
-        });
-        return Kind.of(reader, addresses -> listed.write(CommonKinds.some(addresses)), listed::schema);
+        return listed.as(some -> some.orElse(List.of()), CommonKinds::some)
+                .checked((value, addresses) -> value.attempt(
+                        () -> Settings.DEFAULT.withSourceAddresses(addresses).sourceAddresses()));
     }
 }

@@ -35,14 +35,8 @@ public final class SettingsKeys {
 
     private static final Kind<List<Cidr>> SOURCE_NETWORKS = Kind.vectorOf(
                     Kind.parsed(Cidr::parse, "write a prefix as a string"), NETWORKS_HINT)
-            .checked((value, networks) -> {
-                try {
-                    return Optional.of(
-                            Settings.DEFAULT.withSourceNetworks(networks).sourceNetworks());
-                } catch (IllegalArgumentException refused) {
-                    return value.refuse(String.valueOf(refused.getMessage()));
-                }
-            });
+            .checked((value, networks) -> value.attempt(
+                    () -> Settings.DEFAULT.withSourceNetworks(networks).sourceNetworks()));
 
     public static final Structure<Settings> STRUCTURE = Structure.of(
                     "settings are a map", Settings.DEFAULT, SettingsKeys::read)
@@ -80,18 +74,12 @@ public final class SettingsKeys {
                 control(keys.part(Settings::control)));
         return Optional.of(settings.withSourceAddresses(keys.key(
                                 "source-addresses", "default source addresses of proxies; not for tunnels")
-                        .maybe(
-                                ProxyKeys.SOURCE_ADDRESSES,
-                                "`:auto`",
-                                all -> Optional.of(all.sourceAddresses()).filter(some -> !some.isEmpty()))
+                        .maybe(ProxyKeys.SOURCE_ADDRESSES, "`:auto`", all -> CommonKinds.some(all.sourceAddresses()))
                         .orElse(List.of()))
                 .withSourceNetworks(keys.key(
                                 "source-networks",
                                 "with `:bgp`, unused prefixes that contain the source addresses of all nodes; connections from them survive their node")
-                        .maybe(
-                                SOURCE_NETWORKS,
-                                "none",
-                                all -> Optional.of(all.sourceNetworks()).filter(some -> !some.isEmpty()))
+                        .maybe(SOURCE_NETWORKS, "none", all -> CommonKinds.some(all.sourceNetworks()))
                         .orElse(List.of()))
                 .withBgp(keys.key("bgp", "").optional(ControlKeys.BGP, Settings::bgp))
                 .withCommands(keys.key(
@@ -109,8 +97,7 @@ public final class SettingsKeys {
     }
 
     private static Guards guards(Keys<Guards> keys) {
-        Kind<String> text = Kind.secret("a hash-seed", HashSeed.SHORTEST);
-        Kind<HashSeed> seed = Kind.of(value -> text.read(value).map(HashSeed::new), HashSeed::text, text::schema);
+        Kind<HashSeed> seed = Kind.secret("a hash-seed", HashSeed.SHORTEST).as(HashSeed::new, HashSeed::text);
         return new Guards(
                 keys.key(
                                 "protect-targets",

@@ -50,13 +50,9 @@ public final class IneffectiveSettings {
     private final Lines lines;
     private final ConfigFindings findings = new ConfigFindings();
 
-    /** Whether health checks are enabled. */
-    private final boolean enabled;
-
     private IneffectiveSettings(Desired desired, Lines lines) {
         this.desired = desired;
         this.lines = lines;
-        this.enabled = desired.settings().control().health().enabled();
     }
 
     /** Returns warnings about ineffective settings. {@code hosts} maps configuration paths to host names. */
@@ -160,8 +156,8 @@ public final class IneffectiveSettings {
                 .circuitBreaker()
                 .filter(breaker -> breaker.enabled())
                 .isPresent();
-        for (int i = 0; i < desired.proxies().size() && !breakers; i++) {
-            section(Paths.key(Paths.item("proxies", i), "circuit-breaker"));
+        if (!breakers) {
+            forEachProxy((path, _) -> section(Paths.key(path, "circuit-breaker")));
         }
     }
 
@@ -284,15 +280,13 @@ public final class IneffectiveSettings {
 
     private void checks() {
         boolean offOnPurpose = !(lines.at("settings.health-check-enabled") instanceof Edn.Nil);
-        if (!enabled
+        if (!desired.settings().control().health().enabled()
                 && !offOnPurpose
                 && desired.proxies().stream().noneMatch(proxy -> proxy.isChecked(desired.settings()))
                 && lines.at("settings.health-check-defaults") instanceof Edn.Table) {
             warn("settings.health-check-defaults", "a check by these" + NEVER);
         }
-        for (int i = 0; i < desired.proxies().size(); i++) {
-            Proxy proxy = desired.proxies().get(i);
-            String path = Paths.item("proxies", i);
+        forEachProxy((path, proxy) -> {
             proxy.option(ProxyOption.HEALTH_CHECK)
                     .ifPresent(check -> warnOfHttpOnlyKeys(Paths.key(path, "health-check"), check.type()));
             checks(Paths.key(path, "default-target"), proxy, proxy.defaultGroup());
@@ -304,7 +298,7 @@ public final class IneffectiveSettings {
                 String route = Paths.item(Paths.key(path, "sni-routes"), j);
                 checks(lines.groupOf(route), proxy, proxy.sniRoutes().get(j).group());
             }
-        }
+        });
     }
 
     private void checks(String path, Proxy proxy, Group group) {

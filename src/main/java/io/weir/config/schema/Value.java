@@ -7,6 +7,7 @@ import io.weir.config.edn.Secrets;
 import io.weir.model.MappedList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** A configuration value with its path, and the list that collects its errors. */
@@ -16,6 +17,15 @@ public record Value(Edn edn, String path, ConfigFindings findings) {
     public <T> Optional<T> refuse(String message) {
         findings.add(path, edn.line(), message);
         return Optional.empty();
+    }
+
+    /** Runs a conversion, and reports the message of an {@link IllegalArgumentException} as this value's error. */
+    public <T> Optional<T> attempt(Supplier<T> conversion) {
+        try {
+            return Optional.of(conversion.get());
+        } catch (IllegalArgumentException refused) {
+            return refuse(String.valueOf(refused.getMessage()));
+        }
     }
 
     /** Reports that the value is not of an allowed type. */

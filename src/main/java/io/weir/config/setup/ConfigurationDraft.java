@@ -158,15 +158,9 @@ final class ConfigurationDraft {
     }
 
     private static String targets(SetupRequest request, Family family) {
-        List<Endpoint> targets = request.targets().stream()
-                .filter(target -> target.address().family() == family)
-                .toList();
-        List<String> lines = new ArrayList<>();
-        for (int i = 0; i < targets.size(); i++) {
-            Endpoint target = targets.get(i);
-            lines.add("{:ip \"" + target.scopedAddress() + "\"" + port(target, request) + "}");
-        }
-        return String.join("\n                    ", lines);
+        return request.targets(family)
+                .map(target -> "{:ip \"" + target.scopedAddress() + "\"" + port(target, request) + "}")
+                .collect(Collectors.joining("\n                    "));
     }
 
     /** Returns a target's port settings. A target that serves several listener ports is health-checked on the first. */

@@ -60,10 +60,10 @@ record InterfacePlacement(
             families(request).forEach(family -> requireGateway(family, request));
             request.gateways().forEach(gateway -> gateways.put(gateway, placeGateway(gateway, request, network)));
         }
-        RequestConflicts.refuseUseless(request);
+        request.targets().forEach(target -> RequestConflicts.requireVip(target, request));
         Set<IpAddress> hairpins = request.vips().stream()
                 .filter(vip -> request.mode() == Mode.NAT
-                        && targets(request, vip.family())
+                        && request.targets(vip.family())
                                 .anyMatch(target -> !isHere(target, network)
                                         && inNetworkOf(target.address(), network)
                                                 .filter(held ->
@@ -74,20 +74,16 @@ record InterfacePlacement(
             request.vips().forEach(vip -> requireMovingSource(vip, clients, request, network));
         }
         Set<IpAddress> routed = request.vips().stream()
-                .filter(vip -> targets(request, vip.family())
+                .filter(vip -> request.targets(vip.family())
                         .anyMatch(target -> target.zone().isEmpty()
                                 && inNetworkOf(target.address(), network).isEmpty()))
                 .collect(Collectors.toSet());
         Optional<IpAddress> routerId = request.peering()
-                .flatMap(peering ->
-                        peering.routers().stream()
-                                .map(router -> besideRouter(router, network))
-                                .sorted()
-                                .toList()
-                                .stream()
-                                .findFirst());
+                .flatMap(peering -> peering.routers().stream()
+                        .map(router -> besideRouter(router, network))
+                        .min(Comparator.naturalOrder()));
         List<IpAddress> towardsTargets = families(request)
-                .flatMap(family -> targets(request, family)
+                .flatMap(family -> request.targets(family)
                         .flatMap(target -> towards(target.address(), request, network).stream())
                         .limit(1))
                 .toList();
@@ -115,10 +111,6 @@ record InterfacePlacement(
                         () -> new SetupException(
                                 "the router " + router
                                         + " is not directly connected to this host: name its address in one of this host's networks with --bgp"));
-    }
-
-    private static Stream<Endpoint> targets(SetupRequest request, Family family) {
-        return request.targets().stream().filter(target -> target.address().family() == family);
     }
 
     private static Map<IpAddress, Held> sources(SetupRequest request, Optional<IpAddress> own, Network network) {
@@ -152,10 +144,9 @@ record InterfacePlacement(
     private static void requireMovingSource(
             IpAddress vip, Map<IpAddress, String> clients, SetupRequest request, Network network) {
         Family family = request.backendFamily(vip);
-        targets(request, family)
+        request.targets(family)
                 .filter(_ -> request.sources().stream().noneMatch(source -> source.family() == family))
-                .filter(target -> !target.zone()
-                        .or(() -> network.interfaceTo(target.address()))
+                .filter(target -> !network.interfaceTo(target)
                         .equals(request.vipForBackends(vip).map(clients::get)))
                 .findFirst()
                 .ifPresent(target -> {
@@ -203,8 +194,7 @@ record InterfacePlacement(
     }
 
     private static boolean isHere(Endpoint target, Network network) {
-        return target.address().isLoopback()
-                || network.addresses().stream().anyMatch(held -> held.address().equals(target.address()));
+        return target.address().isLoopback() || network.holds(target.address());
     }
 
     private static void requireRoute(Endpoint target, Network network) {
@@ -214,7 +204,7 @@ record InterfacePlacement(
                             + target.address() + "%eth1",
                     Part.TARGETS);
         }
-        if (target.zone().or(() -> network.interfaceTo(target.address())).isEmpty()) {
+        if (network.interfaceTo(target).isEmpty()) {
             throw new SetupException(
                     "there is no route to the backend " + target.scopedAddress()
                             + ": correct its address, or add a route",
@@ -250,7 +240,7 @@ record InterfacePlacement(
 
     /** Returns the address that this host uses to reach its peer. VIPs and other floating addresses are excluded. */
     private static IpAddress own(IpAddress peer, SetupRequest request, Network network) {
-        if (network.addresses().stream().anyMatch(held -> held.address().equals(peer))) {
+        if (network.holds(peer)) {
             throw new SetupException(
                     peer + " is an address of this host: --peer is the other load balancer's own address", Part.PEER);
         }
@@ -270,10 +260,7 @@ record InterfacePlacement(
 
     private static void requireGateway(Family family, SetupRequest request) {
         if (request.gateways().stream().noneMatch(gateway -> gateway.family() == family)) {
-            Endpoint target = request.targets().stream()
-                    .filter(wanted -> wanted.address().family() == family)
-                    .findFirst()
-                    .orElseThrow();
+            Endpoint target = request.targets(family).findFirst().orElseThrow();
             throw new SetupException(
                     "a pair needs the address that " + target.scopedAddress()
                             + " and the other backends have as their default gateway, because it moves with the VIPs: name it with --gateway, or leave the backends as they are with --mode full-nat",
@@ -284,9 +271,8 @@ record InterfacePlacement(
     /** Finds the interface for a gateway address. For a link-local gateway, returns the interface of the backends. */
     private static Held placeGateway(IpAddress gateway, SetupRequest request, Network network) {
         if (gateway.isLinkLocal()) {
-            return request.targets().stream()
-                    .filter(target -> target.address().family() == gateway.family())
-                    .flatMap(target -> target.zone().or(() -> network.interfaceTo(target.address())).stream())
+            return request.targets(gateway.family())
+                    .flatMap(target -> network.interfaceTo(target).stream())
                     .findFirst()
                     .map(name -> new Held(name, gateway, new Cidr(gateway, LINK_LOCAL_PREFIX)))
                     .orElseThrow(() -> new SetupException(

@@ -1,6 +1,7 @@
 package io.weir.config.setup;
 
 import io.weir.model.Cidr;
+import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import java.util.Collection;
 import java.util.List;
@@ -16,6 +17,15 @@ public interface Network {
 
     /** The interface by which packets to an address leave; empty if there is no route, or if the address is this host's. */
     Optional<String> interfaceTo(IpAddress address);
+
+    /** The interface that leads to a target: its zone, or else the interface of the route to it. */
+    default Optional<String> interfaceTo(Endpoint target) {
+        return target.zone().or(() -> interfaceTo(target.address()));
+    }
+
+    default boolean holds(IpAddress address) {
+        return addresses().stream().anyMatch(held -> held.address().equals(address));
+    }
 
     /** Returns this host's address for reaching {@code other}. Ignores {@code moving}, the addresses that fail over. */
     default Optional<IpAddress> addressTowards(IpAddress other, Collection<IpAddress> moving) {

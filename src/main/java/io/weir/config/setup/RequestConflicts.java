@@ -113,18 +113,13 @@ final class RequestConflicts {
     }
 
     private static void requireTarget(IpAddress vip, SetupRequest request) {
-        if (request.targets().stream().noneMatch(target -> target.address().family() == request.backendFamily(vip))) {
+        if (request.targets(request.backendFamily(vip)).findAny().isEmpty()) {
             throw new SetupException(
                     "clients of " + vip + " need a backend with an " + name(vip.family())
                             + " address, and none is named; only --mode full-nat translates between IPv4 and IPv6",
                     Part.TARGETS,
                     Part.VIPS);
         }
-    }
-
-    /** @throws SetupException if a backend would get no clients because of its address family */
-    static void refuseUseless(SetupRequest request) {
-        request.targets().forEach(target -> requireVip(target, request));
     }
 
     /** Validates a unicast VRRP request. VRRP requires at least one VIP in the same address family as the peer. */
@@ -142,7 +137,8 @@ final class RequestConflicts {
         }
     }
 
-    private static void requireVip(Endpoint target, SetupRequest request) {
+    /** @throws SetupException if a backend would get no clients because of its address family */
+    static void requireVip(Endpoint target, SetupRequest request) {
         Family family = target.address().family();
         if (request.vips().stream().noneMatch(vip -> request.backendFamily(vip) == family)) {
             throw new SetupException(

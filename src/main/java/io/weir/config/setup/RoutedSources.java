@@ -55,9 +55,7 @@ public final class RoutedSources {
     }
 
     private Stream<String> targetInterfaces(IpAddress.Family family) {
-        return request.targets().stream()
-                .filter(target -> target.address().family() == family)
-                .flatMap(target -> target.zone().or(() -> network.interfaceTo(target.address())).stream());
+        return request.targets(family).flatMap(target -> network.interfaceTo(target).stream());
     }
 
     private Stream<IpAddress> routers(IpAddress.Family family) {

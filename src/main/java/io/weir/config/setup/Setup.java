@@ -99,7 +99,7 @@ public final class Setup {
     public List<String> addressesToAdd(List<String> added) {
         return ownAddresses()
                 .filter(address -> isOnLink(address.getKey()))
-                .filter(address -> !isHeld(address.getKey()) || added.contains(withInterface(address)))
+                .filter(address -> !network.holds(address.getKey()) || added.contains(withInterface(address)))
                 .map(Setup::withInterface)
                 .toList();
     }
@@ -110,7 +110,7 @@ public final class Setup {
      */
     public List<String> missingAddresses() {
         return ownAddresses()
-                .filter(address -> !isOnLink(address.getKey()) && !isHeld(address.getKey()))
+                .filter(address -> !isOnLink(address.getKey()) && !network.holds(address.getKey()))
                 .map(Setup::withInterface)
                 .toList();
     }
@@ -120,10 +120,6 @@ public final class Setup {
         Map<IpAddress, String> wanted = new LinkedHashMap<>(request.peering().isPresent() ? Map.of() : place.clients());
         place.sources().forEach((source, placement) -> wanted.put(source, placement.interfaceName()));
         return wanted.entrySet().stream().filter(_ -> !request.isPair());
-    }
-
-    private boolean isHeld(IpAddress address) {
-        return network.addresses().stream().anyMatch(held -> held.address().equals(address));
     }
 
     private boolean isOnLink(IpAddress address) {

@@ -56,6 +56,10 @@ public record SetupRequest(
         return peering.map(Peering::sourceNetworks).orElse(List.of());
     }
 
+    Stream<Endpoint> targets(IpAddress.Family family) {
+        return targets.stream().filter(target -> target.address().family() == family);
+    }
+
     /** Whether the VIPs move between this host and its peer by VRRP. */
     public boolean isPair() {
         return peer.isPresent() && peering.isEmpty();
