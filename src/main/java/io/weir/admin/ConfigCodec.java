@@ -7,14 +7,24 @@ import io.weir.config.ConfigTree;
 import io.weir.config.edn.Secrets;
 import io.weir.model.Desired;
 import io.weir.model.Settings;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Adapts the configuration's reader ({@link ConfigParts}) and writer ({@link ConfigTree}) to the admin API: responses
  * omit secrets, and configuration errors become an {@link HttpError} that lists all of them.
  */
 public final class ConfigCodec {
+
+    private static final Pattern MAP = Pattern.compile("\\{(:(?:[^{}]|\\{…})*)}");
+    private static final Pattern FORM = Pattern.compile("\"[^\"]*\"|\\[[^\\]]*]|\\S+");
+
+    /** Matches an EDN keyword or a quoted string. Strings may hold user input, so keywords in them are left alone. */
+    private static final Pattern KEYWORD = Pattern.compile("\"[^\"]*\"|(?<![\\w:]):([a-z][a-z0-9-]*)");
 
     private ConfigCodec() {}
 
@@ -50,8 +60,31 @@ public final class ConfigCodec {
                 .map(error -> new HttpError.Detail(
                         error.path(),
                         refused.fileName().isEmpty()
-                                ? JsonWording.of(error.message())
+                                ? inJsonWords(error.message())
                                 : new ConfigError("", error.line(), error.message()).render(refused.fileName())))
                 .toList());
+    }
+
+    /**
+     * Rewrites configuration error messages from EDN to JSON syntax, for callers that sent JSON. {@code write :tcp} becomes
+     * {@code write "tcp"}, and {@code {:ip "10.0.0.1" :port 80}} becomes {@code {"ip": "10.0.0.1", "port": 80}}.
+     */
+    static String inJsonWords(String message) {
+        String maps = MAP.matcher(message).replaceAll(map -> Matcher.quoteReplacement(object(map.group(1))));
+        return KEYWORD.matcher(maps)
+                .replaceAll(found ->
+                        Matcher.quoteReplacement(found.group(1) == null ? found.group() : '"' + found.group(1) + '"'))
+                .replace("a vector", "a list")
+                .replace("a map", "an object");
+    }
+
+    private static String object(String pairs) {
+        List<String> forms =
+                FORM.matcher(pairs).results().map(form -> form.group()).toList();
+        List<String> fields = new ArrayList<>();
+        for (int i = 0; i + 1 < forms.size(); i += 2) {
+            fields.add('"' + forms.get(i).substring(1) + "\": " + forms.get(i + 1));
+        }
+        return "{" + String.join(", ", fields) + "}";
     }
 }

@@ -4,7 +4,7 @@ import io.weir.config.edn.Paths;
 import io.weir.config.edn.Secrets;
 import io.weir.config.keys.SettingsKeys;
 import io.weir.config.schema.Key;
-import io.weir.config.schema.Restart;
+import io.weir.config.schema.Key.Restart;
 import io.weir.config.schema.Structure;
 import io.weir.model.Change;
 import io.weir.model.Desired;

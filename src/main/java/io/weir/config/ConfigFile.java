@@ -5,7 +5,6 @@ import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.EdnReader;
 import io.weir.config.edn.Lines;
-import io.weir.config.edn.OtherFormat;
 import io.weir.config.edn.Paths;
 import io.weir.config.edn.SyntaxHints;
 import io.weir.config.keys.ListenKeys;
@@ -136,7 +135,7 @@ public final class ConfigFile {
         try {
             return read(document, fileName);
         } catch (ConfigException invalid) { // the text may be JSON: {"a":null}, for example, also parses as EDN
-            throw OtherFormat.in(text)
+            throw SyntaxHints.otherFormat(text)
                     .or(() -> Lines.openString(document).map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
                     .map(error -> ConfigException.of(fileName, List.of(error)))
                     .orElse(invalid);
@@ -149,7 +148,7 @@ public final class ConfigFile {
         } catch (EdnReader.SyntaxException invalid) {
             throw ConfigException.of(
                     fileName,
-                    List.of(OtherFormat.in(text)
+                    List.of(SyntaxHints.otherFormat(text)
                             .orElseGet(() ->
                                     new ConfigFinding("", invalid.line(), String.valueOf(invalid.getMessage())))));
         }

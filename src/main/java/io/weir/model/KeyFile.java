@@ -1,12 +1,18 @@
 package io.weir.model;
 
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /** Reads a secret key that is stored as one line in a file. */
 public final class KeyFile {
+
+    /** The file size limit, which is far larger than any certificate chain. */
+    private static final int MAX_BYTES = 1 << 20;
 
     /** The error message for an unreadable key file. Callers put the file's name in front of it. */
     public static final String NOT_READABLE =
@@ -43,5 +49,19 @@ public final class KeyFile {
             case AccessDeniedException _ -> "permission denied";
             default -> String.valueOf(failed.getMessage());
         };
+    }
+
+    /** Reads a small regular file. Pipes are rejected, because reading one may block. */
+    public static byte[] read(Path file) throws IOException {
+        if (Files.exists(file) && !Files.isRegularFile(file)) {
+            throw new FileSystemException(file.toString(), null, "it is not a regular file");
+        }
+        try (InputStream stream = Files.newInputStream(file)) {
+            byte[] bytes = stream.readNBytes(MAX_BYTES + 1);
+            if (bytes.length > MAX_BYTES) {
+                throw new FileSystemException(file.toString(), null, "it is larger than " + (MAX_BYTES >> 20) + " MiB");
+            }
+            return bytes;
+        }
     }
 }

@@ -1,7 +1,7 @@
 package io.weir.node;
 
-import io.weir.admin.Configurations;
 import io.weir.admin.ManagedNode;
+import io.weir.admin.ManagedNode.Configurations;
 import io.weir.admin.metrics.MetricsServer;
 import io.weir.admin.metrics.ReloadCounts.Result;
 import io.weir.admin.server.AdminServer;

@@ -19,7 +19,7 @@ import java.util.function.UnaryOperator;
  * A fake store with one configuration revision. A fake peer runs a different revision. Changes are recorded but not
  * applied.
  */
-public final class CannedConfigurations implements Configurations, Revisions {
+public final class CannedConfigurations implements ManagedNode.Configurations, Revisions {
 
     private static final Revision FIRST = Revision.of(
             Optional.empty(), new Revision.Origin("root", "lb-1", 1, "a file"), 0, List.of(), "{:proxies []}");

@@ -20,6 +20,6 @@ class JsonWordingTest {
                 "found 2001:db8::1 and 10.0.0.1:80 | found 2001:db8::1 and 10.0.0.1:80",
             })
     void edn_examples_in_error_messages_are_converted_to_json(String file, String json) {
-        assertThat(JsonWording.of(file)).isEqualTo(json);
+        assertThat(ConfigCodec.inJsonWords(file)).isEqualTo(json);
     }
 }

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.weir.admin.routes.Shape;
 import io.weir.admin.views.ApiJson;
-import io.weir.admin.views.ConfigShape;
+import io.weir.admin.views.Views.ConfigShape;
 import io.weir.config.schema.JsonSchema;
 import java.io.IOException;
 import java.io.InputStream;

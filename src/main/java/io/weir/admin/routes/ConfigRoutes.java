@@ -1,7 +1,7 @@
 package io.weir.admin.routes;
 
 import io.weir.admin.ConfigCodec;
-import io.weir.admin.HttpErrors;
+import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.model.Change;
 import io.weir.model.Desired;
@@ -54,6 +54,6 @@ public record ConfigRoutes(ManagedNode node) {
         return node.operations()
                 .status()
                 .desired()
-                .orElseThrow(() -> HttpErrors.unavailable("not-configured", "no configuration is applied yet"));
+                .orElseThrow(() -> HttpError.unavailable("not-configured", "no configuration is applied yet"));
     }
 }

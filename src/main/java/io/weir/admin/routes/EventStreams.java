@@ -1,7 +1,6 @@
 package io.weir.admin.routes;
 
 import io.weir.admin.HttpError;
-import io.weir.admin.HttpErrors;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.Route.Access;
 import io.weir.admin.views.ApiJson;
@@ -18,7 +17,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -108,7 +109,7 @@ public final class EventStreams implements AutoCloseable {
     private void write(HttpServletResponse response, Set<String> kinds) {
         if (open.incrementAndGet() > STREAMS) {
             open.decrementAndGet();
-            throw HttpErrors.unavailable(
+            throw HttpError.unavailable(
                     "too-many-streams", "more than " + STREAMS + " event streams are open; close one");
         }
         try (Sources sources = new Sources(kinds)) {
@@ -229,5 +230,36 @@ public final class EventStreams implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
+    }
+
+    /** Keeps the most recent events, so that a client that has just connected can show them. */
+    private static final class RecentEvents {
+
+        private static final int KEPT = 100;
+
+        /**
+         * The number of route change events to keep. They have their own limit, because one reload can change thousands of
+         * routes, and those events would evict all others.
+         */
+        private static final int KEPT_ROUTES = 20;
+
+        private final Deque<EventView> latest = new ArrayDeque<>();
+        private final Deque<EventView> routes = new ArrayDeque<>();
+        private final Deque<EventView> others = new ArrayDeque<>();
+
+        synchronized void add(EventView event) {
+            boolean isRoute = event.kind().equals(EventView.ROUTES);
+            Deque<EventView> sameKind = isRoute ? routes : others;
+            latest.addFirst(event);
+            sameKind.addFirst(event);
+            if (sameKind.size() > (isRoute ? KEPT_ROUTES : KEPT)) {
+                latest.removeLastOccurrence(sameKind.removeLast());
+            }
+        }
+
+        /** Returns the recent events, newest first. */
+        synchronized List<EventView> latest() {
+            return List.copyOf(latest);
+        }
     }
 }

@@ -1,6 +1,6 @@
 package io.weir.admin.routes;
 
-import io.weir.admin.HttpErrors;
+import io.weir.admin.HttpError;
 import io.weir.engine.Snapshot;
 import io.weir.model.Heap;
 import io.weir.model.HeapShare;
@@ -57,7 +57,7 @@ public final class RequestMemoryLimits {
 
     private static HeapShare.Lease take(HeapShare share, long bytes, String others) {
         return share.take(bytes, TIMEOUT)
-                .orElseThrow(() -> HttpErrors.unavailable(
+                .orElseThrow(() -> HttpError.unavailable(
                         "busy",
                         "other " + others + " have used up their memory for " + TIMEOUT.toSeconds()
                                 + " s: retry with fewer concurrent requests"));

@@ -39,9 +39,7 @@ public record RouteTable(List<Route> routes) {
                         new DiagnosisRoutes(node, events).routes(),
                         new PersistenceRoutes(node).routes(),
                         new TrafficRoutes(node).routes(),
-                        new LatencyRoutes(node).routes(),
                         new BalanceRoutes(node).routes(),
-                        new RateLimitRoutes(node).routes(),
                         new ClusterRoutes(node, node.cluster()).routes(),
                         new StandbyRoutes(node).routes(),
                         events.routes())

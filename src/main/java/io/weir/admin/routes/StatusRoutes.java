@@ -1,6 +1,6 @@
 package io.weir.admin.routes;
 
-import io.weir.admin.HttpErrors;
+import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.EventStreams.StreamsView;
 import io.weir.admin.routes.Route.Access;
@@ -188,7 +188,7 @@ public final class StatusRoutes {
 
     private ReadyView ready() {
         notReady(node.operations().status()).ifPresent(why -> {
-            throw HttpErrors.unavailable("not-ready", why);
+            throw HttpError.unavailable("not-ready", why);
         });
         return new ReadyView(true, "");
     }

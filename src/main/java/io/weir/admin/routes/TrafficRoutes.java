@@ -8,15 +8,20 @@ import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.stats.DataPathCounts.Table;
 import io.weir.stats.DataPathCounts.Traffic;
+import io.weir.stats.Distribution;
 import io.weir.stats.FailureCount;
+import io.weir.stats.Latencies.TargetLatencies;
 import io.weir.stats.diagnosis.Diagnosis;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** HTTP routes for traffic counters. Each request reads all counters, so only one is handled at a time. */
+/** HTTP routes for traffic counters and latencies. */
 public record TrafficRoutes(ManagedNode node) {
+
+    private static final double MICROS_PER_MS = 1e3;
 
     /**
      * A target's traffic counters. A counter that decreases has been reset.
@@ -71,12 +76,38 @@ public record TrafficRoutes(ManagedNode node) {
             Map<String, Table> tables,
             long eventsLost) {}
 
+    /** @param count the number of samples that do not exceed {@code upToMs} */
+    record BucketView(double upToMs, long count) {}
+
+    /**
+     * @param count the number of samples, including those above the last bound
+     * @param sumMs the sum of all samples
+     * @param buckets cumulative buckets in ascending order
+     */
+    record DistributionView(long count, double sumMs, List<BucketView> buckets) {}
+
+    /**
+     * @param handshake the time from a client's SYN to the target's reply
+     * @param duration the duration of closed connections
+     */
+    record LatenciesView(String targetId, DistributionView handshake, DistributionView duration) {}
+
     List<Route> routes() {
-        return List.of(Route.get("traffic", "Get the connection, packet and byte counters of targets")
-                .returns(TrafficView.class, _ -> traffic())
-                .withRowMemory());
+        return List.of(
+                Route.get("traffic", "Get the connection, packet and byte counters of targets")
+                        .returns(TrafficView.class, _ -> traffic())
+                        .withRowMemory(),
+                Route.get("latencies", "Get handshake latencies and connection durations; needs statistics")
+                        .returnsList(
+                                LatenciesView.class,
+                                _ -> new TreeMap<>(node.stats().latencies())
+                                        .entrySet().stream()
+                                                .map(entry -> view(entry.getKey(), entry.getValue()))
+                                                .toList())
+                        .withRowMemory());
     }
 
+    /** Each request reads all counters, so only one is handled at a time. */
     private synchronized TrafficView traffic() {
         Stats stats = node.stats();
         Map<ProxyTarget, Traffic> byProxy = stats.trafficByProxy();
@@ -107,5 +138,22 @@ public record TrafficRoutes(ManagedNode node) {
                 traffic.forward().bytes(),
                 traffic.reverse().packets(),
                 traffic.reverse().bytes());
+    }
+
+    private static LatenciesView view(Endpoint target, TargetLatencies latencies) {
+        return new LatenciesView(target.toString(), view(latencies.handshake()), view(latencies.duration()));
+    }
+
+    private static DistributionView view(Distribution times) {
+        return new DistributionView(
+                times.count(),
+                millis(times.sum()),
+                times.buckets().stream()
+                        .map(bucket -> new BucketView(millis(bucket.bound()), bucket.count()))
+                        .toList());
+    }
+
+    private static double millis(Duration time) {
+        return time.toNanos() / 1000 / MICROS_PER_MS;
     }
 }

@@ -8,7 +8,6 @@ import io.javalin.http.HandlerType;
 import io.javalin.http.HttpResponseException;
 import io.javalin.util.JavalinException;
 import io.weir.admin.HttpError;
-import io.weir.admin.HttpErrors;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.openapi.OpenApi;
 import io.weir.admin.routes.EventStreams;
@@ -119,9 +118,9 @@ public final class AdminServer implements AutoCloseable {
             JavalinConfig config, RouteTable table, RequestFilter filter, Supplier<Snapshot> status) {
         RequestMemoryLimits admission = new RequestMemoryLimits(status);
         config.routes.before(filter::pass);
-        config.routes.exception(Exception.class, (failed, context) -> refuse(context, HttpErrors.of(failed, status)));
+        config.routes.exception(Exception.class, (failed, context) -> refuse(context, HttpError.of(failed, status)));
         config.routes.exception(
-                HttpResponseException.class, (failed, context) -> refuse(context, HttpErrors.of(failed, status)));
+                HttpResponseException.class, (failed, context) -> refuse(context, HttpError.of(failed, status)));
         for (Route route : table.routes()) {
             Handler handler = context -> answer(context, route, admission);
             config.routes.addHttpHandler(HandlerType.findOrCreate(route.method().name()), route.pattern(), handler);

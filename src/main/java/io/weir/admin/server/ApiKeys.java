@@ -52,7 +52,7 @@ final class ApiKeys {
             if (Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ)) {
                 throw new IllegalStateException(what + " can be read by everyone: chmod o= " + file);
             }
-            String text = KeyFile.text(SecretFile.read(file));
+            String text = KeyFile.text(KeyFile.read(file));
             if (!text.matches("[\\x21-\\x7e]{" + AdminApi.MIN_KEY_LENGTH + "," + AdminApi.MAX_KEY_LENGTH + "}")) {
                 throw new UnusableFileException(what + " holds no key: " + ALLOWED);
             }

@@ -130,7 +130,7 @@ final class TlsFiles {
 
     private static PemFile read(Path file) {
         try {
-            return PemFile.of(SecretFile.read(file));
+            return PemFile.of(KeyFile.read(file));
         } catch (NoSuchFileException e) {
             throw new IllegalStateException("the TLS file " + file + " cannot be read: it does not exist", e);
         } catch (AccessDeniedException e) {

@@ -9,6 +9,10 @@ import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.MappedList;
 import io.weir.model.Settings.XdpMode;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,6 +61,13 @@ public final class Views {
      * @param why the reason for that mode, or for not being attached
      */
     public record InterfaceView(String name, Optional<XdpMode> mode, String why, List<Purpose> purposes) {}
+
+    /** Marks a response field that holds part of the configuration. The value names the field's OpenAPI schema. */
+    @Retention(RetentionPolicy.RUNTIME)
+    @Target(ElementType.RECORD_COMPONENT)
+    public @interface ConfigShape {
+        String value();
+    }
 
     public static ProxyView of(ProxyStatus status) {
         return new ProxyView(

@@ -94,6 +94,18 @@ public record NodeAddress(
         }
     }
 
+    /** @throws CommandFailure if the file's pin path differs from the option */
+    public static void requirePinPath(
+            Path option, Optional<Path> file, CommandServices services, Consumer<String> note) {
+        file.flatMap(config -> locate(config, false, services, note))
+                .map(NodeLocation::pinPath)
+                .filter(configured -> !configured.equals(option.normalize()))
+                .ifPresent(configured -> {
+                    throw CommandFailure.usage("one data path at a time: --pin-path " + option
+                            + ", or the pin path in the -c file, " + configured);
+                });
+    }
+
     private static URI parse(String text) {
         String given = text.replaceFirst("/+$", "");
         try {

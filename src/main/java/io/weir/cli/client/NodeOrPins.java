@@ -69,7 +69,7 @@ public final class NodeOrPins {
                         + " and --pin-path cannot be combined: --pin-path does not use the admin API");
             }
             if (!checksFile) {
-                PinOptions.requireSame(pins, node.givenConfig(), services, note);
+                NodeAddress.requirePinPath(pins, node.givenConfig(), services, note);
             }
             return fromPins.apply(pins);
         }

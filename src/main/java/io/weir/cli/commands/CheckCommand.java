@@ -5,7 +5,6 @@ import io.weir.cli.Configuration;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.FileArgument;
 import io.weir.cli.client.NodeOrPins;
-import io.weir.cli.render.ChangesPage;
 import io.weir.cli.render.ConfigurationSummary;
 import io.weir.model.Change;
 import io.weir.model.Desired;
@@ -54,9 +53,9 @@ final class CheckCommand extends PrintingCommand {
         Configuration configuration = services().check(config);
         configuration.requireUsableFiles();
         Desired desired = configuration.desired();
-        boolean json = isJson();
+
         List<String> startErrors = services().stopsService(config, desired);
-        if (!json) {
+        if (!isJson()) {
             // Keep the words "no proxy" in this output. The package's postinst script looks for them, because starting
             // the service without a proxy would interrupt the traffic of an already attached data path.
             boolean isJoined =
@@ -77,7 +76,7 @@ final class CheckCommand extends PrintingCommand {
             configuration.notes().forEach(line -> out().println("note: " + line));
         }
         if (diff) {
-            ChangesPage.print(changes(desired), out(), json);
+            showChanges(changes(desired));
         }
         if (!startErrors.isEmpty()) {
             throw new CommandFailure(

@@ -1,21 +1,34 @@
 package io.weir.cli.commands;
 
 import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
+import io.weir.admin.routes.ConnectionRoutes.FailedView;
+import io.weir.admin.routes.ConnectionRoutes.FailuresView;
+import io.weir.cli.ControlCharacters;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.render.ConnectionPrinter;
+import io.weir.cli.render.Table;
+import io.weir.cli.render.TextFormat;
 import io.weir.model.Flow;
+import io.weir.model.Plural;
 import io.weir.model.TranslatedSource;
+import java.io.PrintWriter;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Lists connections a page at a time, from a node or from the pinned flow table. */
+/** Lists connections a page at a time, from a node or from the pinned flow table, and lists failed connections. */
 final class ConnectionRows {
+
+    private static final DateTimeFormatter CLOCK = DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT);
 
     /** The maximum number of connections that a node returns in one response. */
     private static final int PAGE_SIZE = 1000;
@@ -73,5 +86,40 @@ final class ConnectionRows {
             return more;
         });
         printer.print(page);
+    }
+
+    static void printFailures(FailuresView failures, PrintWriter out) {
+        if (failures.connections().isEmpty()) {
+            out.println("no failed connections are recorded");
+        } else {
+            new Table("TIME", "PROTOCOL", "CLIENT", "VIP", "PROXY", "TARGET", "WHY")
+                    .rows(failures.connections(), ConnectionRows::cells)
+                    .print(out);
+            out.println();
+            failures.connections().stream()
+                    .map(row -> ControlCharacters.replaceAll(row.failure() + ": " + row.meaning()))
+                    .distinct()
+                    .forEach(out::println);
+        }
+        if (failures.omitted() > 0) {
+            out.println(
+                    Plural.of(failures.omitted(), "more failure was", "more failures were")
+                            + " counted but not recorded since the node started (all clients and proxies), because too many occurred in one second");
+        }
+    }
+
+    private static List<?> cells(FailedView row) {
+        String reason = row.reason()
+                .filter(text -> !text.equals(row.failure()) && !row.failure().equals("no_port"))
+                .map(text -> " (" + text + ")")
+                .orElse("");
+        return List.of(
+                CLOCK.format(Instant.parse(row.time()).atZone(ZoneId.systemDefault())),
+                TextFormat.word(row.protocol()),
+                row.client(),
+                row.vip(),
+                row.proxy().orElse("-"),
+                row.target().orElse("-"),
+                row.failure() + (row.pending() ? " so far" : reason));
     }
 }

@@ -11,9 +11,8 @@ import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.NodeOrPins;
-import io.weir.cli.render.BackupNote;
 import io.weir.cli.render.ConnectionPrinter;
-import io.weir.cli.render.FailureRows;
+import io.weir.cli.render.NodeStatus;
 import io.weir.model.Plural;
 import java.nio.file.Path;
 import java.util.Map;
@@ -155,12 +154,12 @@ final class ConnectionsCommand extends PrintingCommand {
                 node -> noteIfBackup(node).get(NodeClient.path("connections/failed", query)),
                 needsNode("only a running node can list failed connections"),
                 this::note);
-        show(answer, FailuresView.class, failures -> FailureRows.print(failures, out()));
+        show(answer, FailuresView.class, failures -> ConnectionRows.printFailures(failures, out()));
         return ExitCode.DONE;
     }
 
     private NodeClient noteIfBackup(NodeClient node) {
-        BackupNote.of(node).ifPresent(this::note);
+        NodeStatus.backupNote(node).ifPresent(this::note);
         return node;
     }
 

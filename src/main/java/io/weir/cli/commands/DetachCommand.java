@@ -1,11 +1,18 @@
 package io.weir.cli.commands;
 
+import static io.weir.cli.CommandFailure.refuseIf;
+
+import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
-import io.weir.cli.client.PinOptions;
+import io.weir.cli.client.NodeAddress;
+import io.weir.model.NodeLocation;
+import io.weir.model.Settings;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -20,20 +27,58 @@ import picocli.CommandLine.Option;
         })
 final class DetachCommand extends Subcommand {
 
-    @Mixin
-    private final PinOptions pins = new PinOptions();
+    @Option(
+            names = "--pin-path",
+            paramLabel = "DIR",
+            description = "The directory of the pinned data path (default: from FILE, or /sys/fs/bpf/weir)")
+    private @Nullable Path pins;
+
+    @Option(
+            names = {"-c", "--config"},
+            paramLabel = "FILE",
+            description = "The configuration file that sets the pin path (or WEIR_CONFIG)")
+    private @Nullable Path config;
 
     @Option(names = "--force", description = "Detach even if this host holds VIPs by VRRP or BGP")
     private boolean force;
 
     @Override
     public Integer call() {
-        Path path = pins.path(services(), this::note);
+        Path path = path();
         List<String> removed = services().pinned(path).detach(force);
         if (removed.isEmpty()) {
             out().println("nothing is attached under " + path);
         }
         removed.forEach(out()::println);
         return ExitCode.DONE;
+    }
+
+    /** @throws CommandFailure if -c and --pin-path disagree, or the file's pin path cannot be determined */
+    private Path path() {
+        if (pins != null) {
+            NodeAddress.requirePinPath(pins, Optional.ofNullable(config), services(), this::note);
+            return pins;
+        }
+        return Optional.ofNullable(config)
+                .or(() -> services().nonBlank("WEIR_CONFIG").map(Path::of))
+                .map(this::pinPath)
+                .orElse(Settings.DEFAULT.pinPath());
+    }
+
+    /**
+     * Returns the pin path that a configuration file sets, or the default path. If the file has errors, this method
+     * fails instead of returning the default. The error could be a misspelled {@code :pin-path}, and the default path
+     * could then belong to another node on this host.
+     */
+    private Path pinPath(Path file) {
+        List<String> errors = new ArrayList<>();
+        Path found = NodeAddress.locate(file, false, services(), errors::add)
+                .map(NodeLocation::pinPath)
+                .orElse(Settings.DEFAULT.pinPath());
+        errors.forEach(this::note);
+        refuseIf(
+                !errors.isEmpty() && found.equals(Settings.DEFAULT.pinPath()),
+                file + " has errors, so its pin path is unknown: name it, as in --pin-path " + found);
+        return found;
     }
 }

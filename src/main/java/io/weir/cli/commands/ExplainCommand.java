@@ -4,7 +4,7 @@ package io.weir.cli.commands;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
-import io.weir.cli.render.BackupNote;
+import io.weir.cli.render.NodeStatus;
 import io.weir.cli.render.Table;
 import io.weir.stats.diagnosis.Explanation;
 import java.util.Map;
@@ -64,7 +64,7 @@ final class ExplainCommand extends NodeCommand {
             }
             table.printWrapped(out());
         });
-        BackupNote.of(node).ifPresent(this::note);
+        NodeStatus.backupNote(node).ifPresent(this::note);
         return ExitCode.DONE;
     }
 }

@@ -5,6 +5,9 @@ import io.weir.admin.routes.RouteResponse.Done;
 import io.weir.cli.CliJson;
 import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
+import io.weir.model.Change;
+import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import picocli.CommandLine.Option;
 
@@ -36,5 +39,15 @@ abstract class PrintingCommand extends Subcommand {
         Done done = ViewReader.read(response, Done.class);
         show(response, () -> out().println(done.message()));
         return done.success() ? ExitCode.DONE : ExitCode.FAILED;
+    }
+
+    final void showChanges(List<Change> changes) {
+        show(Map.of("changes", changes), () -> {
+            if (changes.isEmpty()) {
+                out().println("nothing has changed");
+            }
+            changes.forEach(change ->
+                    out().println(change.detailedLine() + (change.needsRestart() ? " (needs a restart)" : "")));
+        });
     }
 }

@@ -9,7 +9,6 @@ import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeAddress;
 import io.weir.cli.client.NodeClient;
 import io.weir.cli.client.NodeOrPins;
-import io.weir.cli.render.ChangesPage;
 import io.weir.model.Change;
 import io.weir.model.Desired;
 import io.weir.model.NodeLocation;
@@ -42,7 +41,7 @@ final class ReloadCommand extends PrintingCommand {
 
     @Override
     public Integer call() {
-        ChangesPage.print(reload(), out(), isJson());
+        showChanges(reload());
         return ExitCode.DONE;
     }
 

@@ -10,6 +10,10 @@ import io.weir.model.Plural;
 import io.weir.model.Settings;
 import io.weir.node.Daemon;
 import io.weir.node.RunRequest;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandleProxies;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -44,7 +48,7 @@ final class RunCommand extends Subcommand {
         Privileges.require("run");
         Logger log = LoggerFactory.getLogger(RunCommand.class);
         CompletableFuture<Daemon> started = new CompletableFuture<>();
-        SignalHandlers.onHangup(() -> started.thenAccept(Daemon::onHangup));
+        onHangup(() -> started.thenAccept(Daemon::onHangup));
         AtomicBoolean stopping = new AtomicBoolean();
         CountDownLatch stopped = new CountDownLatch(1);
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> {
@@ -99,6 +103,26 @@ final class RunCommand extends Subcommand {
             log.debug("stopped without having started", failed);
         } catch (TimeoutException | InterruptedException e) {
             log.warn("stopped during startup, so the data path may be incomplete; start again, or run 'weir detach'");
+        }
+    }
+
+    /**
+     * Runs the action on every SIGHUP, which would otherwise end the process. The JVM has no public API for this. Direct use
+     * of {@code sun.misc} causes a compiler warning that cannot be switched off, so this method uses reflection.
+     */
+    private static void onHangup(Runnable action) {
+        try {
+            Class<?> signal = Class.forName("sun.misc.Signal");
+            Class<?> handler = Class.forName("sun.misc.SignalHandler");
+            MethodHandle run = MethodHandles.publicLookup()
+                    .findVirtual(Runnable.class, "run", MethodType.methodType(void.class))
+                    .bindTo(action);
+            Object listener =
+                    MethodHandleProxies.asInterfaceInstance(handler, MethodHandles.dropArguments(run, 0, signal));
+            signal.getMethod("handle", signal, handler)
+                    .invoke(null, signal.getConstructor(String.class).newInstance("HUP"), listener);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("this Java cannot handle SIGHUP", e);
         }
     }
 }

@@ -6,7 +6,7 @@ import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.cli.client.NodeClient;
-import io.weir.cli.render.BackupNote;
+import io.weir.cli.render.NodeStatus;
 import io.weir.cli.render.Terminal;
 import io.weir.cli.render.TextFormat;
 import io.weir.cli.render.TopFrame;
@@ -83,7 +83,7 @@ final class TopCommand extends NodeCommand {
     }
 
     private TopFrame.Sample sample(NodeClient node) {
-        backup = BackupNote.of(node);
+        backup = NodeStatus.backupNote(node);
         return TopFrame.Sample.at(node);
     }
 

@@ -12,7 +12,7 @@ import io.weir.cli.ControlCharacters;
 import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
-import io.weir.cli.render.BackupNote;
+import io.weir.cli.render.NodeStatus;
 import io.weir.cli.render.PcapFile;
 import io.weir.model.Plural;
 import java.io.IOException;
@@ -78,7 +78,7 @@ final class TraceCommand extends NodeCommand {
 
     @Override
     int call(NodeClient node) {
-        BackupNote.of(node).ifPresent(this::note);
+        NodeStatus.backupNote(node).ifPresent(this::note);
         String path = NodeClient.path(
                 "trace",
                 Map.of(

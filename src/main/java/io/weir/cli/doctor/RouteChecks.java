@@ -60,7 +60,7 @@ final class RouteChecks {
         Map<SynProbe, String> probes = new HashMap<>();
         trials.forEach(trial -> Stream.concat(trial.direct().stream(), trial.clients().stream())
                 .forEach(probe -> probes.put(probe, trial.via())));
-        Map<SynProbe, Set<String>> arrivals = RouteBack.arrivals(probes);
+        Map<SynProbe, Set<String>> arrivals = SynProbe.arrivals(probes);
         return trials.stream().map(trial -> evaluate(trial, arrivals)).toList();
     }
 

@@ -1,10 +1,20 @@
 package io.weir.cli.doctor;
 
+import io.weir.linux.net.NetworkInterfaces;
+import io.weir.linux.net.PacketTap;
+import io.weir.linux.net.RawSocket;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.node.host.TcpSegment;
 import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * A TCP SYN from a simulated client, which tests a backend's return route. Any reply will do, so the probe also works
@@ -14,17 +24,20 @@ import java.nio.ByteBuffer;
  */
 record SynProbe(IpAddress client, int port, Endpoint backend) {
 
+    private static final int ROUNDS = 3;
+    private static final Duration ROUND = Duration.ofMillis(500);
+
     /** The offset of the acknowledgement number from the start of the IP header. */
-    static int acknowledgementOffset(Family family) {
+    private static int acknowledgementOffset(Family family) {
         return TcpSegment.ipHeaderBytes(family) + 8;
     }
 
-    byte[] syn(int sequence) {
+    private byte[] syn(int sequence) {
         return packet(TcpSegment.SYN, sequence);
     }
 
     /** Builds an RST that aborts the probe's handshake, so that the backend does not retransmit its SYN-ACK. */
-    byte[] reset(int sequence) {
+    private byte[] reset(int sequence) {
         return packet(TcpSegment.RST, sequence + 1);
     }
 
@@ -32,7 +45,7 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
      * Whether the packet is the reply to this probe. Addresses and ports must match exactly. If this host's NAT changed
      * the probe's source, the backend replies to that address, and its route to the client remains untested.
      */
-    boolean isAnsweredBy(ByteBuffer packet) {
+    private boolean isAnsweredBy(ByteBuffer packet) {
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)
                 .put(backend.address().bytes())
                 .put(client.bytes())
@@ -46,5 +59,60 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
 
     private byte[] packet(int flags, int sequence) {
         return new TcpSegment(client, port, backend.address(), backend.port()).packet(flags, sequence);
+    }
+
+    /**
+     * Finds out how backends route their replies to clients. A normal connection cannot show that, because replies to this
+     * host's own address arrive through any gateway. So this method sends SYNs with spoofed client addresses, and captures
+     * the replies on all interfaces.
+     *
+     * @param probes maps each probe to the interface that leads to its backend. The reply is expected there.
+     * @return the interfaces on which each probe's reply arrived; probes without a reply are absent
+     */
+    static Map<SynProbe, Set<String>> arrivals(Map<SynProbe, String> probes) {
+        Map<SynProbe, Set<String>> arrivals = new HashMap<>();
+        int sequence = ThreadLocalRandom.current().nextInt();
+        for (Family family : Family.values()) {
+            Map<SynProbe, String> awaited = new HashMap<>(probes);
+            awaited.keySet().removeIf(probe -> probe.client().family() != family);
+            if (awaited.isEmpty()) {
+                continue;
+            }
+            // Use one packet socket for all probes. Each packet socket must filter all traffic, which is costly on a
+            // busy host.
+            try (PacketTap tap = new PacketTap(acknowledgementOffset(family), sequence + 1)) {
+                for (int round = 0; round < ROUNDS; round++) {
+                    Map<SynProbe, String> sent = Map.copyOf(awaited);
+                    sent.forEach((probe, via) -> send(probe.syn(sequence), probe.backend(), via));
+                    listen(tap, awaited, arrivals);
+                    sent.forEach((probe, via) -> send(probe.reset(sequence), probe.backend(), via));
+                }
+            }
+        }
+        return arrivals;
+    }
+
+    private static void send(byte[] packet, Endpoint to, String via) {
+        try (RawSocket socket =
+                new RawSocket(to.address().bytes(), NetworkInterfaces.index(via).orElse(0))) {
+            socket.send(packet);
+        }
+    }
+
+    private static void listen(PacketTap tap, Map<SynProbe, String> awaited, Map<SynProbe, Set<String>> arrivals) {
+        long end = System.nanoTime() + ROUND.toNanos();
+        while (!awaited.isEmpty() && end - System.nanoTime() > 0) {
+            tap.next(Duration.ofNanos(end - System.nanoTime())).ifPresent(arrival -> {
+                Optional<SynProbe> answered = awaited.keySet().stream()
+                        .filter(probe -> probe.isAnsweredBy(arrival.head()))
+                        .findFirst();
+                Optional<String> via = NetworkInterfaces.name(arrival.interfaceIndex());
+                if (answered.isPresent() && via.isPresent()) {
+                    arrivals.computeIfAbsent(answered.get(), _ -> new HashSet<>())
+                            .add(via.get());
+                    awaited.remove(answered.get(), via.get());
+                }
+            });
+        }
     }
 }

@@ -17,6 +17,7 @@ import io.weir.cluster.link.PeerAddress;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
 import io.weir.config.Flags;
+import io.weir.config.StoredList;
 import io.weir.config.keys.ClusterKeys;
 import io.weir.config.setup.Network;
 import io.weir.dataplane.TrialLoad;
@@ -41,6 +42,7 @@ import io.weir.node.reload.NodeFile;
 import io.weir.node.reload.NodeRecord;
 import io.weir.node.reload.ReloadForecast;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.IdentityHashMap;
@@ -92,7 +94,7 @@ public final class LocalServices implements CommandServices {
 
     @Override
     public Configuration check(Path file) {
-        Configuration read = Failures.ofConfig(() -> NextStart.of(load(file), file));
+        Configuration read = Failures.ofConfig(() -> nextStart(load(file), file));
         Optional<String> shortage = TrialPlan.shortage(read.desired());
         if (shortage.isPresent()) {
             throw new CommandFailure(
@@ -119,10 +121,43 @@ public final class LocalServices implements CommandServices {
      * returned in the result instead, so that the other checks of {@code weir doctor} still run.
      */
     Configuration loadForDoctor(Path file) {
-        Configuration read = Failures.ofConfig(() -> NextStart.of(load(file), file));
+        Configuration read = Failures.ofConfig(() -> nextStart(load(file), file));
         return TrialPlan.shortage(read.desired())
                 .map(shortage -> refusedFor(shortage, read))
                 .orElseGet(() -> warnedOfNames(read));
+    }
+
+    /**
+     * Returns the configuration that a node would serve after its next start.
+     *
+     * @param own the content of the node's configuration file
+     * @throws ConfigException if the stored revision cannot run
+     * @throws CommandFailure if the stored revision is missing or damaged
+     */
+    private static Configuration nextStart(Configuration own, Path file) {
+        Desired desired = own.desired();
+        if (desired.settings().revisions()) {
+            return StoredRevisions.exist(desired.settings().pinPath()) ? withRevision(own, file) : own;
+        }
+        return Files.isRegularFile(file) && !StoredList.usedBy(desired).isEmpty()
+                ? own.with(desired, NodeFile.atStart(file).listWarnings(), List.of())
+                : own;
+    }
+
+    private static Configuration withRevision(Configuration own, Path file) {
+        try {
+            StoredRevisions stored = StoredRevisions.of(own.desired(), Optional.of(file));
+            List<String> notes = stored.revision().stream()
+                    .map(revision ->
+                            "the node starts with revision " + revision.header().number() + ", which was checked")
+                    .toList();
+            return own.with(stored.desired(), stored.listWarnings(), notes);
+        } catch (IllegalStateException unusable) {
+            if (!(unusable.getCause() instanceof AccessDeniedException)) {
+                throw new CommandFailure(ExitCode.USAGE, String.valueOf(unusable.getMessage()), unusable);
+            }
+            return own.with(own.desired(), List.of("only the file was checked: " + unusable.getMessage()), List.of());
+        }
     }
 
     @Override

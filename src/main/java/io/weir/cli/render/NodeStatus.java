@@ -5,17 +5,21 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.routes.StatusRoutes.OutageView;
 import io.weir.admin.routes.StatusRoutes.StatusView;
+import io.weir.admin.routes.StatusRoutes.VipView;
 import io.weir.admin.routes.TrafficRoutes.FailureView;
 import io.weir.admin.views.ClusterViews.ClusterView;
 import io.weir.admin.views.TargetViews.CircuitView;
 import io.weir.admin.views.TargetViews.DrainView;
 import io.weir.admin.views.TargetViews.TargetHealthView;
+import io.weir.cli.CommandFailure;
+import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
 import io.weir.engine.CircuitStatus;
 import io.weir.engine.DrainStatus;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The output of {@code weir status} for a running node. It keeps the admin API's responses as JSON, so that
@@ -48,6 +52,23 @@ public record NodeStatus(
                 node.get("drains"),
                 traffic.json().path("failures"),
                 cluster.json());
+    }
+
+    /** Returns a note if the node is the master of none of its VRRP instances, and so has no traffic to show. */
+    public static Optional<String> backupNote(NodeClient node) {
+        try {
+            List<VipView> vips =
+                    ViewReader.read(node.get("status"), StatusView.class).vips();
+            return vips.isEmpty() || vips.stream().anyMatch(vip -> vip.role().equals("master"))
+                    ? Optional.empty()
+                    : Optional.of(
+                            "this node is the backup: the traffic is on the other node, so run this command there");
+        } catch (CommandFailure failed) {
+            if (failed.exitCode() == ExitCode.UNREACHABLE) {
+                throw failed; // the node is unreachable; fail now, or the next request would time out as well
+            }
+            return Optional.empty(); // the command's next request will hit the same error and report it
+        }
     }
 
     /** Returns the status as JSON. It has the fields of {@link io.weir.cli.StatusView}, plus those of the admin API. */

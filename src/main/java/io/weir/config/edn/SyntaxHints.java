@@ -46,6 +46,12 @@ public final class SyntaxHints {
     private static final Pattern RATIO = Pattern.compile("([0-9]{1,9})/([0-9]{1,9})");
     private static final Pattern LEADING_ZERO = Pattern.compile("([+-]?)0+([0-9]+)");
 
+    /** Matches the start of a JSON object: an opening brace, a quoted key and a colon. */
+    private static final Pattern JSON = Pattern.compile("[\\s\\[]*+\\{\\s*+(\"[^\"\\n]*+\"\\s*+:)");
+
+    /** Matches a typical first line of YAML: a key followed by a colon, or the document marker "---". */
+    private static final Pattern YAML = Pattern.compile("---|(?:- +)?+\"?[A-Za-z_][\\w.-]*+\"?:(?:\\s|$)");
+
     private SyntaxHints() {}
 
     /** Returns advice if an invalid token is a known mistake. A token is the text between spaces or brackets. */
@@ -109,5 +115,36 @@ public final class SyntaxHints {
         return Character.getType(character) == Character.DASH_PUNCTUATION || character == 0x2212
                 ? Optional.of("found the dash " + shown + name + ": write the hyphen -")
                 : Optional.empty();
+    }
+
+    /** Returns an error if the first characters of an invalid text look like JSON or YAML instead of EDN. */
+    public static Optional<ConfigFinding> otherFormat(String text) {
+        Matcher json = JSON.matcher(text);
+        if (json.lookingAt()) {
+            int line = 1
+                    + (int) text.substring(0, json.start(1))
+                            .chars()
+                            .filter(next -> next == '\n')
+                            .count();
+            return Optional.of(formatError(line, "JSON", "{\"name\": \"web\", \"port\": 80}"));
+        }
+        int line = 0;
+        for (String written : (Iterable<String>) text.lines()::iterator) {
+            line++;
+            if (!written.isBlank() && !written.strip().startsWith("#")) {
+                return YAML.matcher(written).lookingAt()
+                        ? Optional.of(formatError(line, "YAML", "name: web"))
+                        : Optional.empty();
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static ConfigFinding formatError(int line, String format, String example) {
+        return new ConfigFinding(
+                "",
+                line,
+                "this looks like " + format + "; the configuration is EDN: write {:name \"web\" :port 80} where "
+                        + format + " has " + example);
     }
 }

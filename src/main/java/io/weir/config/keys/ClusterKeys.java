@@ -1,9 +1,9 @@
 package io.weir.config.keys;
 
 import io.weir.config.schema.HostName;
+import io.weir.config.schema.Key.Restart;
 import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
-import io.weir.config.schema.Restart;
 import io.weir.config.schema.Structure;
 import io.weir.model.Cluster;
 import io.weir.model.Cluster.Detection;

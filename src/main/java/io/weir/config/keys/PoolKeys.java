@@ -98,13 +98,13 @@ public final class PoolKeys {
         keys.maybe(
                 "allow",
                 "the only clients that are served: `[\"10.0.0.0/8\"]` or `{:file PATH}`",
-                PrefixesKind.KIND,
+                PrefixFiles.KIND,
                 "all",
                 ProxyOption.ALLOW);
         keys.maybe(
                 "deny",
                 "clients that are not served; of both lists, the most specific prefix wins",
-                PrefixesKind.KIND,
+                PrefixFiles.KIND,
                 "none",
                 ProxyOption.DENY);
         keys.maybe(

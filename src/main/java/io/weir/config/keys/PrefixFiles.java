@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.keys;
 
+import io.weir.config.edn.Edn;
+import io.weir.config.schema.Kind;
+import io.weir.config.schema.Structure;
+import io.weir.config.schema.Value;
 import io.weir.model.Cidr;
 import io.weir.model.KeyFile;
 import io.weir.model.Prefixes;
@@ -11,14 +15,16 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
-/** Loads the prefix files that {@code :allow} and {@code :deny} refer to, while a configuration is parsed. */
+/** Parses {@code :allow} and {@code :deny}, and loads the prefix files that they refer to. */
 public final class PrefixFiles {
 
     /** The maximum file size. It is enough for the longest allowed IPv6 list with a comment on each line. */
@@ -27,6 +33,36 @@ public final class PrefixFiles {
     private static final Pattern SECOND_PREFIX = Pattern.compile(";\\s*[0-9a-fA-F]*[.:][0-9a-fA-F.:/]+(;.*)?");
 
     private static final ScopedValue<UnaryOperator<Prefixes>> SOURCE = ScopedValue.newInstance();
+
+    private static final String ALLOWED =
+            "write a vector of prefixes such as [\"10.0.0.0/8\"], or {:file \"/etc/weir/clients.txt\"}";
+
+    private static final Kind<Prefixes> LISTED = Kind.vectorOf(
+                    Kind.parsed(Cidr::parse, "write a prefix or an address as a string"), ALLOWED)
+            .as(Prefixes::of, Prefixes::all);
+
+    /** The form {@code {:file "path"}}. The output includes a checksum, so a reload can detect a changed file. */
+    private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {
+        Optional<Path> file = keys.key("file", "")
+                .required(
+                        Kind.wholePath("write the absolute path of the file"),
+                        ALLOWED,
+                        list -> list.file().orElseThrow());
+        Optional<String> checksum = keys.key("checksum", "")
+                .maybe(
+                        Kind.text("[0-9a-f]{16}", "leave it out"),
+                        "none",
+                        list -> Optional.of(HexFormat.of().toHexDigits(list.checksum())));
+        return file.map(path -> Prefixes.unread(
+                path, checksum.map(HexFormat::fromHexDigitsToLong).orElse(0L)));
+    });
+
+    /**
+     * The value of {@code :allow} and {@code :deny}: a vector of prefixes, or a file with one prefix per line. The file is
+     * read only for EDN text, never for JSON from the admin API.
+     */
+    static final Kind<Prefixes> KIND = Kind.orMap(
+            LISTED, NAMED.checked(PrefixFiles::contentOf), list -> list.file().isPresent());
 
     private PrefixFiles() {}
 
@@ -46,8 +82,12 @@ public final class PrefixFiles {
         return ScopedValue.where(SOURCE, UnaryOperator.identity()).call(parsing::get);
     }
 
-    static Prefixes contentOf(Prefixes named) {
-        return SOURCE.isBound() ? SOURCE.get().apply(named) : read(named.file().orElseThrow());
+    private static Optional<Prefixes> contentOf(Value value, Prefixes named) {
+        if (value.edn().line() == Edn.NO_LINE) {
+            return Optional.of(named);
+        }
+        return value.attempt(() ->
+                SOURCE.isBound() ? SOURCE.get().apply(named) : read(named.file().orElseThrow()));
     }
 
     /** @throws IllegalArgumentException if the file cannot be read or has an invalid line */

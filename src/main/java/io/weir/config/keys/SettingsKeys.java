@@ -1,8 +1,8 @@
 package io.weir.config.keys;
 
+import io.weir.config.schema.Key.Restart;
 import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
-import io.weir.config.schema.Restart;
 import io.weir.config.schema.Structure;
 import io.weir.model.Cidr;
 import io.weir.model.ControlPlane;

@@ -3,6 +3,7 @@ package io.weir.config.schema;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Describes one configuration key, as declared through {@link Keys}. A key is required if it has neither {@code
@@ -21,6 +22,22 @@ public record Key<R, T>(
         String otherwise,
         String meaning,
         Restart restart) {
+
+    /** Whether a change of a key's value needs a restart. */
+    public enum Restart {
+        NO,
+        YES,
+        /** A restart is needed only if the key is added or removed, not if its value changes. */
+        OF_FIRST_AND_LAST;
+
+        public boolean isNeeded(@Nullable Object before, @Nullable Object after) {
+            return switch (this) {
+                case NO -> false;
+                case YES -> true;
+                case OF_FIRST_AND_LAST -> before == null || after == null;
+            };
+        }
+    }
 
     public boolean isRequired() {
         return fallback.isEmpty() && otherwise.isEmpty();

@@ -1,5 +1,6 @@
 package io.weir.config.schema;
 
+import io.weir.config.schema.Key.Restart;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
