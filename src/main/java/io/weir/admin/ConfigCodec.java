@@ -66,8 +66,8 @@ public final class ConfigCodec {
     }
 
     /**
-     * Rewrites configuration error messages from EDN to JSON syntax, for callers that sent JSON. {@code write :tcp} becomes
-     * {@code write "tcp"}, and {@code {:ip "10.0.0.1" :port 80}} becomes {@code {"ip": "10.0.0.1", "port": 80}}.
+     * Rewrites configuration error messages from EDN to JSON syntax, for callers that sent JSON. {@code write :tcp}
+     * becomes {@code write "tcp"}, and {@code {:ip "10.0.0.1"}} becomes {@code {"ip": "10.0.0.1"}}.
      */
     static String inJsonWords(String message) {
         String maps = MAP.matcher(message).replaceAll(map -> Matcher.quoteReplacement(object(map.group(1))));

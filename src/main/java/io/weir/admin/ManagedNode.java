@@ -140,8 +140,8 @@ public record ManagedNode(
         Map<String, Optional<List<Change>>> toPeers();
 
         /**
-         * Returns the differences between the running configuration and the node's configuration file. Returns empty if the
-         * node has no file, or uses revisions.
+         * Returns the differences between the running configuration and the node's configuration file. Returns empty
+         * if the node has no file, or uses revisions.
          */
         Optional<List<Change>> toFile();
 

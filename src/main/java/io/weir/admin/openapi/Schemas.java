@@ -87,25 +87,19 @@ final class Schemas {
             return generic(generic);
         }
         Class<?> plain = (Class<?>) type;
-        if (plain == String.class) {
-            return type("string");
-        }
-        if (plain == int.class || plain == long.class || plain == Integer.class || plain == Long.class) {
-            return type("integer");
-        }
-        if (plain == double.class || plain == Double.class) {
-            return type("number");
-        }
-        if (plain == boolean.class || plain == Boolean.class) {
-            return type("boolean");
-        }
         if (plain.isEnum()) {
             return type("string", "enum", List.of(plain.getEnumConstants()));
         }
         if (plain.isRecord()) {
             return named(plain);
         }
-        throw new IllegalArgumentException("unsupported type in a view: " + plain);
+        return switch (plain.getSimpleName()) {
+            case "String" -> type("string");
+            case "int", "Integer", "long", "Long" -> type("integer");
+            case "double", "Double" -> type("number");
+            case "boolean", "Boolean" -> type("boolean");
+            default -> throw new IllegalArgumentException("unsupported type in a view: " + plain);
+        };
     }
 
     private Map<String, Object> generic(ParameterizedType type) {

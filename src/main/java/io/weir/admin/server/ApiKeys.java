@@ -31,8 +31,8 @@ final class ApiKeys {
     }
 
     private ApiKeys(Optional<String> full, Optional<String> readOnly) {
-        this.full = full.map(ApiKeys::digest).orElse(new byte[0]);
-        this.readOnly = readOnly.map(ApiKeys::digest).orElse(new byte[0]);
+        this.full = full.map(Hashes::sha256).orElse(new byte[0]);
+        this.readOnly = readOnly.map(Hashes::sha256).orElse(new byte[0]);
     }
 
     /** @throws IllegalStateException if a key file is invalid; the message has its path and the reason */
@@ -77,13 +77,9 @@ final class ApiKeys {
 
     /** The rights of a caller with this key. */
     Grant grant(String key) {
-        byte[] digest = digest(key);
+        byte[] digest = Hashes.sha256(key);
         boolean isFull = MessageDigest.isEqual(digest, full);
         boolean isReadOnly = MessageDigest.isEqual(digest, readOnly);
         return isFull ? Grant.FULL : isReadOnly ? Grant.READ : Grant.NONE;
-    }
-
-    static byte[] digest(String key) {
-        return Hashes.sha256(key);
     }
 }

@@ -3,6 +3,7 @@ package io.weir.admin.server;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
+import io.weir.model.Hashes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -90,7 +91,7 @@ final class Dashboard {
                 byte[] bytes = in.readAllBytes();
                 String type = Objects.requireNonNull(TYPES.get(name.substring(name.lastIndexOf('.') + 1)));
                 String tag = '"'
-                        + HexFormat.of().formatHex(ApiKeys.digest(new String(bytes, StandardCharsets.UTF_8)), 0, 12)
+                        + HexFormat.of().formatHex(Hashes.sha256(new String(bytes, StandardCharsets.UTF_8)), 0, 12)
                         + '"';
                 return new File(name.equals("index.html") ? "/" : "/dashboard/" + name, type, bytes, tag);
             } catch (IOException unreadable) {

@@ -1,6 +1,8 @@
 package io.weir.admin.server;
 
 import io.weir.admin.server.ApiKeys.Grant;
+import io.weir.model.Hashes;
+import io.weir.model.Interrupts;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import java.nio.ByteBuffer;
@@ -45,7 +47,7 @@ final class KeyGuesses {
     };
 
     KeyGuesses() {
-        this(KeyGuesses::sleep);
+        this(() -> Interrupts.await(() -> Thread.sleep(THROTTLE_DELAY)));
     }
 
     /** @param pause sleeps before each rate-limited key check; tests replace it */
@@ -82,7 +84,7 @@ final class KeyGuesses {
      */
     synchronized Optional<Grant> grant(IpAddress caller, String key, ApiKeys keys, long now) {
         IpAddress network = network(caller);
-        ByteBuffer digest = ByteBuffer.wrap(ApiKeys.digest(key));
+        ByteBuffer digest = ByteBuffer.wrap(Hashes.sha256(key));
         Guesser known = guessers.get(network);
         if (known != null && !known.mayTry(digest, now)) {
             return Optional.empty();
@@ -106,14 +108,6 @@ final class KeyGuesses {
             return keys.grant(key);
         } finally {
             throttle.unlock();
-        }
-    }
-
-    private static void sleep() {
-        try {
-            Thread.sleep(THROTTLE_DELAY);
-        } catch (InterruptedException stopped) {
-            Thread.currentThread().interrupt();
         }
     }
 

@@ -10,10 +10,8 @@ import io.weir.model.Plural;
 import io.weir.model.Settings;
 import io.weir.node.Daemon;
 import io.weir.node.RunRequest;
-import java.lang.invoke.MethodHandle;
-import java.lang.invoke.MethodHandleProxies;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -107,18 +105,19 @@ final class RunCommand extends Subcommand {
     }
 
     /**
-     * Runs the action on every SIGHUP, which would otherwise end the process. The JVM has no public API for this. Direct use
-     * of {@code sun.misc} causes a compiler warning that cannot be switched off, so this method uses reflection.
+     * Runs the action on every SIGHUP, which would otherwise end the process. The JVM has no public API for this.
+     * Direct use of {@code sun.misc} causes a compiler warning that cannot be switched off, so this uses reflection.
      */
     private static void onHangup(Runnable action) {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handler = Class.forName("sun.misc.SignalHandler");
-            MethodHandle run = MethodHandles.publicLookup()
-                    .findVirtual(Runnable.class, "run", MethodType.methodType(void.class))
-                    .bindTo(action);
+            InvocationHandler handle = (_, _, _) -> { // the JVM calls no other method of the handler
+                action.run();
+                return 0; // the value is ignored, because SignalHandler.handle returns void
+            };
             Object listener =
-                    MethodHandleProxies.asInterfaceInstance(handler, MethodHandles.dropArguments(run, 0, signal));
+                    Proxy.newProxyInstance(RunCommand.class.getClassLoader(), new Class<?>[] {handler}, handle);
             signal.getMethod("handle", signal, handler)
                     .invoke(null, signal.getConstructor(String.class).newInstance("HUP"), listener);
         } catch (ReflectiveOperationException e) {

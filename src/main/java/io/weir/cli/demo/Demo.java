@@ -3,6 +3,7 @@ package io.weir.cli.demo;
 import io.weir.cli.LogLines;
 import io.weir.linux.files.LockFile;
 import io.weir.linux.files.OwnFiles;
+import io.weir.model.Interrupts;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
@@ -272,11 +273,7 @@ public final class Demo implements AutoCloseable {
     private void interrupt(Thread mainThread) {
         if (removed.getCount() > 0) {
             mainThread.interrupt();
-            try {
-                removed.await(10, TimeUnit.SECONDS);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
+            Interrupts.await(() -> removed.await(10, TimeUnit.SECONDS));
         }
     }
 

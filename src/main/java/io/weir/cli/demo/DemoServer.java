@@ -1,5 +1,6 @@
 package io.weir.cli.demo;
 
+import io.weir.model.Interrupts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -105,11 +106,7 @@ public final class DemoServer implements Callable<Integer> {
     }
 
     private static void pace(long start, Duration due) {
-        try {
-            Thread.sleep(due.minusNanos(System.nanoTime() - start)); // a negative duration returns at once
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Interrupts.await(() -> Thread.sleep(due.minusNanos(System.nanoTime() - start))); // returns at once if overdue
     }
 
     private byte[] greeting(InetSocketAddress client) {

@@ -62,9 +62,9 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
     }
 
     /**
-     * Finds out how backends route their replies to clients. A normal connection cannot show that, because replies to this
-     * host's own address arrive through any gateway. So this method sends SYNs with spoofed client addresses, and captures
-     * the replies on all interfaces.
+     * Finds out how backends route their replies to clients. A normal connection cannot show that, because replies to
+     * this host's own address arrive through any gateway. So this method sends SYNs with spoofed client addresses, and
+     * captures the replies on all interfaces.
      *
      * @param probes maps each probe to the interface that leads to its backend. The reply is expected there.
      * @return the interfaces on which each probe's reply arrived; probes without a reply are absent

@@ -6,7 +6,7 @@ import io.weir.cli.CommandServices;
 import io.weir.cli.ExitCode;
 import io.weir.config.importer.Dialect;
 import io.weir.config.importer.Import;
-import io.weir.config.importer.VrrpFile;
+import io.weir.config.importer.Import.VrrpFile;
 import io.weir.config.setup.Network;
 import io.weir.model.Cluster;
 import io.weir.model.IpAddress;

@@ -312,7 +312,7 @@ final class HaproxyCheck {
 
     private static IntPredicate statusList(Directive rule, String list) {
         List<PortRange> ranges = Stream.of(list.split(",")).map(rule::ports).toList();
-        return code -> ranges.stream().anyMatch(range -> range.first() <= code && code <= range.last());
+        return code -> ranges.stream().anyMatch(range -> range.contains(code));
     }
 
     private static String codes(IntPredicate isExpected) {

@@ -134,8 +134,7 @@ final class HaproxyConditions {
                     .filter(pattern -> !pattern.equals("eq"))
                     .map(pattern -> origin.ports(pattern.replace(':', '-')))
                     .toList();
-            return Condition.of(connection -> ranges.stream()
-                    .anyMatch(range -> range.first() <= connection.port() && connection.port() <= range.last()));
+            return Condition.of(connection -> ranges.stream().anyMatch(range -> range.contains(connection.port())));
         }
         if (HAS_HELLO.matcher(String.join(" ", words)).matches()
                 || (SERVER_NAME.matcher(fetch).matches() && method.equals("found"))) {

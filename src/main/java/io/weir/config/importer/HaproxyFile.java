@@ -179,7 +179,7 @@ final class HaproxyFile {
      * Converts a section. A "listen" section can name itself as its backend, so the result is cached before it is
      * filled in. This prevents endless recursion.
      */
-    private HaproxySection section(Directive section) {
+    HaproxySection section(Directive section) {
         HaproxySection known = read.get(section);
         if (known == null) {
             known = new HaproxySection(draft, section, this);
@@ -198,9 +198,5 @@ final class HaproxyFile {
             throw naming.refusal("there is no backend '" + name + "'");
         }
         return backend;
-    }
-
-    HaproxySection backend(Directive declared) {
-        return section(declared);
     }
 }

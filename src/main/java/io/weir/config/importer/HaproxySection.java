@@ -248,7 +248,7 @@ final class HaproxySection {
             return;
         }
         Map<Directive, HaproxySection> backends = new HashMap<>();
-        rules.backends().forEach(declared -> backends.put(declared, file.backend(declared)));
+        rules.backends().forEach(declared -> backends.put(declared, file.section(declared)));
         MatchKeys matchKeys = new MatchKeys();
         List<HaproxySection> parts =
                 Stream.concat(Stream.of(this), backends.values().stream()).toList();

@@ -69,6 +69,16 @@ public final class Import {
             Function<String, Optional<String>> environment,
             Function<String, Map<Integer, String>> check) {}
 
+    /**
+     * keepalived's file, adapted for running with Weir.
+     *
+     * @param notifyFifo the value of Weir's {@code :vrrp-notify-fifo}, as EDN; empty if another program reads keepalived's
+     *     FIFO
+     * @param addresses the VIPs in the file
+     * @param notes remarks for the operator, one line each
+     */
+    public record VrrpFile(String text, Optional<String> notifyFifo, List<IpAddress> addresses, List<String> notes) {}
+
     /** How many line numbers a printed warning lists at most. The comments in the generated file list them all. */
     private static final int MAX_LINES_NAMED = 12;
 

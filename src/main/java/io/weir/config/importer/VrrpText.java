@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.importer;
 
+import io.weir.config.importer.Import.VrrpFile;
 import io.weir.model.IpAddress;
 import java.math.BigDecimal;
 import java.math.RoundingMode;

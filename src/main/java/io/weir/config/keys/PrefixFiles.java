@@ -58,8 +58,8 @@ public final class PrefixFiles {
     });
 
     /**
-     * The value of {@code :allow} and {@code :deny}: a vector of prefixes, or a file with one prefix per line. The file is
-     * read only for EDN text, never for JSON from the admin API.
+     * The value of {@code :allow} and {@code :deny}: a vector of prefixes, or a file with one prefix per line. The
+     * file is read only for EDN text, never for JSON from the admin API.
      */
     static final Kind<Prefixes> KIND = Kind.orMap(
             LISTED, NAMED.checked(PrefixFiles::contentOf), list -> list.file().isPresent());
