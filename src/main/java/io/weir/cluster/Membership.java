@@ -85,7 +85,9 @@ public final class Membership implements AutoCloseable {
         this.transport = new LinkTransport(
                 address, links, codec, there -> aliases.resolve(there, System.nanoTime()), this::missing);
         this.swim = new Swim(
-                self, boot, seeds, settings.gossip(), settings.detection(), transport, codec, new NetworkEvents());
+                Swim.config(self, boot, seeds, settings.gossip(), settings.detection(), transport, codec),
+                settings.gossip(),
+                new NetworkEvents());
     }
 
     /** @throws IllegalStateException if this host's name does not resolve, or peers could not reach the host */

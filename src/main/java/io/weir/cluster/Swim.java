@@ -62,17 +62,9 @@ final class Swim implements AutoCloseable {
         void gossip(byte[] content);
     }
 
-    Swim(
-            NodeId node,
-            UUID boot,
-            Collection<PeerAddress> seeds,
-            Gossip gossip,
-            Detection detection,
-            LinkTransport transport,
-            AllowlistCodec codec,
-            Listener listener) {
+    Swim(ClusterConfig config, Gossip gossip, Listener listener) {
         this.leaveTimeout = gossip.interval().multipliedBy(LEAVE_ROUNDS);
-        this.cluster = new ClusterImpl(config(node, boot, seeds, gossip, detection, transport, codec)).handler(_ -> {
+        this.cluster = new ClusterImpl(config).handler(_ -> {
             ready = true;
             return new Handler(listener);
         });

@@ -1,16 +1,14 @@
 package io.weir.engine;
 
+import io.weir.engine.facts.Decisions;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.VipRole;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BiConsumer;
 
 /** A notification to subscribers that the state of a target, a VIP or a node has changed. */
@@ -88,14 +86,7 @@ public sealed interface Notice {
 
     private static <V> void differences(
             Map<ProxyTarget, V> before, Map<ProxyTarget, V> after, BiConsumer<ProxyTarget, Optional<V>> consumer) {
-        if (before == after) {
-            return;
-        }
-        Set<ProxyTarget> targets = new HashSet<>(before.keySet());
-        targets.addAll(after.keySet());
-        targets.stream()
-                .sorted()
-                .filter(target -> !Objects.equals(before.get(target), after.get(target)))
+        Decisions.differing(before, after)
                 .forEach(target -> consumer.accept(target, Optional.ofNullable(after.get(target))));
     }
 }

@@ -2,6 +2,7 @@ package io.weir.flow;
 
 import io.weir.model.Interrupts;
 import io.weir.model.IpAddress;
+import io.weir.model.LogPause;
 import io.weir.model.NodeId;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -37,7 +38,6 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
     private static final int FRAMES_PER_ITERATION = 2;
 
     private static final long PUBLISH_NANOS = 200_000_000L;
-    private static final long WARNING_NANOS = 10_000_000_000L;
 
     private final FlowExchange exchange;
     private final BlockingQueue<LongConsumer> events = new ArrayBlockingQueue<>(EVENTS);
@@ -52,14 +52,14 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
     private volatile long progress;
     private volatile Set<NodeId> incomplete = Set.of();
     private long published;
-    private long lastWarning;
+    private final LogPause warnings = new LogPause(Duration.ofSeconds(10), System::nanoTime);
 
     private record Arrival(NodeId peer, byte[] frame) {}
 
     private ReplicationThread(NodeId self, OwnFlows own, Shadows shadows, Duration digests) {
         long now = System.nanoTime();
         this.exchange = new FlowExchange(self, own, shadows, new SecureRandom(), digests.toNanos(), now);
-        this.lastWarning = now - WARNING_NANOS;
+
         this.thread = Thread.ofPlatform().daemon().name("weir-replication").unstarted(this::run);
     }
 
@@ -237,11 +237,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     /** Schedules all flows to be sent again after an unexpected error, because the peers' copies may be wrong. */
     private void recover(RuntimeException failed) {
-        long now = System.nanoTime();
-        if (now - lastWarning >= WARNING_NANOS) {
-            lastWarning = now;
-            LOG.warn("replication of flows: {}; resending all flows", failed.toString(), failed);
-        }
+        warnings.write(_ -> LOG.warn("replication of flows: {}; resending all flows", failed.toString(), failed));
         batch.clear();
         overflowed = true;
         LockSupport.parkNanos(PUBLISH_NANOS); // avoids a busy loop if the error repeats

@@ -10,11 +10,6 @@ public final class NetworkNamespace {
 
     private NetworkNamespace() {}
 
-    /** The cookie of the calling thread's network namespace, which is unique until the next boot. */
-    public static long cookie() {
-        return Libc.networkNamespaceCookie();
-    }
-
     /**
      * @param namespace a file in /run/netns, or /proc/PID/ns/net
      * @param work the task; threads that it starts also run in the namespace

@@ -61,6 +61,7 @@ import io.weir.probe.DnsResolver;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.FailureLog;
 import io.weir.stats.FlowStatistics;
+import io.weir.stats.FlowStream;
 import io.weir.stats.diagnosis.Diagnosis;
 import java.nio.file.Path;
 import java.util.List;
@@ -176,12 +177,9 @@ public final class Node implements AutoCloseable {
                 cluster -> cluster.replicate(dataplane, () -> engine.snapshot().proxyNames(), resources));
         FailureLog failures = resources.add(
                 new FailureLog(resources.add(dataplane.failures(names), KernelFailures::close)), FailureLog::close);
+        Optional<FlowStream.Observer> replication = clusterService.flatMap(ClusterService::observer);
         this.statistics = resources.add(
-                clusterService
-                        .flatMap(ClusterService::observer)
-                        .map(observer -> new FlowStatistics(dataplane.events(), names, failures, observer))
-                        .orElseGet(() -> new FlowStatistics(dataplane.events(), names, failures)),
-                FlowStatistics::close);
+                new FlowStatistics(dataplane.events(), names, failures, replication), FlowStatistics::close);
         EndpointProbes.start(scheduler, statistics.stream());
         this.connections = new TrackedConnections(dataplane, names);
         KernelInspection inspection = resources.add(dataplane.inspection(names), KernelInspection::close);

@@ -2,6 +2,7 @@ package io.weir.probe;
 
 import io.weir.model.HealthCheck.Type;
 import io.weir.model.Heap;
+import io.weir.model.LogPause;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
 import io.weir.policy.HealthTrack.Status;
@@ -47,7 +48,7 @@ public final class HealthProber implements AutoCloseable {
     public record Standing(Probe probe, HealthTrack track, Optional<CheckResult> last) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(HealthProber.class);
-    private static final long WARNING_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
+    private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
     /** The limit on concurrent checks, because each needs a file descriptor and a stack. Further checks are queued. */
     static final int MAX_RUNNING = Math.clamp(Heap.LIMIT / (64 << 10), 1, 4096);
@@ -63,7 +64,7 @@ public final class HealthProber implements AutoCloseable {
 
     private final Deque<Runnable> waiting = new ArrayDeque<>();
     private int running;
-    private OptionalLong lastWarning = OptionalLong.empty();
+    private final LogPause warnings;
 
     /** @param checks runs the checks; the caller must close it after this prober */
     public HealthProber(Sink sink, HealthChecks checks) {
@@ -82,6 +83,7 @@ public final class HealthProber implements AutoCloseable {
         this.sink = sink;
         this.checker = checker;
         this.clock = clock;
+        this.warnings = new LogPause(WARNING_INTERVAL, clock);
         this.runner = new ScheduleRunner<>("weir-health", new Schedule<>(random, 0), clock, this::begin);
     }
 
@@ -253,18 +255,11 @@ public final class HealthProber implements AutoCloseable {
             case CheckResult.Passed _ -> track.after(true, now);
             case CheckResult.Failed _ -> track.after(false, now);
             case CheckResult.NotMade notMade -> {
-                warnNotMade(notMade);
+                warnings.write(
+                        _ -> LOG.warn("health checks cannot run, so targets keep their status: {}", notMade.message()));
                 yield track;
             }
         };
-    }
-
-    private void warnNotMade(CheckResult.NotMade notMade) {
-        long now = clock.getAsLong();
-        if (lastWarning.isEmpty() || now - lastWarning.getAsLong() > WARNING_INTERVAL_NANOS) {
-            lastWarning = OptionalLong.of(now);
-            LOG.warn("health checks cannot run, so targets keep their status: {}", notMade.message());
-        }
     }
 
     private void reportChange(ProxyTarget target, WatchedTarget entry) {

@@ -19,31 +19,10 @@ public final class FlowStatistics implements AutoCloseable {
     private record Logging(Optional<AccessLogWriter> writer, long lostEarlier) {}
 
     /** @param source the event source, which is closed with this object */
-    public FlowStatistics(EventSource source, IndexLookup names, FailureLog failures) {
+    public FlowStatistics(
+            EventSource source, IndexLookup names, FailureLog failures, Optional<FlowStream.Observer> observer) {
         this.failures = failures;
-        this.stream = new FlowStream(source, names, latencies::add);
-    }
-
-    /**
-     * Creates an instance that polls for events at short intervals, so that the observer gets each event quickly.
-     *
-     * @param source the event source, which is closed with this object
-     */
-    public FlowStatistics(EventSource source, IndexLookup names, FailureLog failures, FlowStream.Observer observer) {
-        this.failures = failures;
-        FlowStream.Observer observers = new FlowStream.Observer() {
-            @Override
-            public void seen(FlowEvent event, RawEvent raw) {
-                observer.seen(event, raw);
-                latencies.add(event);
-            }
-
-            @Override
-            public void flagsChanged(FlowEvent.Connection connection, RawEvent raw, RawEvent.FlagsChanged change) {
-                observer.flagsChanged(connection, raw, change);
-            }
-        };
-        this.stream = new FlowStream(source, names, observers, FlowStream.SHORT_PAUSE_NANOS);
+        this.stream = new FlowStream(source, names, latencies::add, observer);
     }
 
     /** Starts reading events. Set proxy names and the access log first, or buffered events would miss them. */

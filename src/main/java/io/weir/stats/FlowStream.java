@@ -26,12 +26,13 @@ public final class FlowStream implements AutoCloseable {
     private static final long PAUSE_NANOS = 5_000_000L;
 
     /** The pause between two polls when an observer needs the events soon. */
-    static final long SHORT_PAUSE_NANOS = 2_000_000L;
+    private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
     private static final int BATCH = 4096;
 
     private final EventSource source;
     private final IndexLookup names;
+    private final Consumer<FlowEvent> consumer;
     private final Observer observer;
     private final long pollNanos;
     private final Feed<FlowEvent> all = new Feed<>();
@@ -53,21 +54,16 @@ public final class FlowStream implements AutoCloseable {
 
     /**
      * @param source the event source, which is closed with the stream
-     * @param observer receives every event on the reader's thread; must not block
+     * @param consumer receives every event on the reader's thread; must not block
+     * @param observer if present, the stream polls at short intervals, so that the observer gets each event quickly
      */
-    public FlowStream(EventSource source, IndexLookup names, Consumer<FlowEvent> observer) {
-        this(source, names, (event, _) -> observer.accept(event), PAUSE_NANOS);
-    }
-
-    /**
-     * @param source the event source, which is closed with the stream
-     * @param pollNanos the pause between two polls
-     */
-    FlowStream(EventSource source, IndexLookup names, Observer observer, long pollNanos) {
+    public FlowStream(
+            EventSource source, IndexLookup names, Consumer<FlowEvent> consumer, Optional<Observer> observer) {
         this.source = source;
         this.names = names;
-        this.observer = observer;
-        this.pollNanos = pollNanos;
+        this.consumer = consumer;
+        this.observer = observer.orElse((_, _) -> {});
+        this.pollNanos = observer.isPresent() ? SHORT_PAUSE_NANOS : PAUSE_NANOS;
         this.thread = Thread.ofPlatform().daemon().name("weir-flow-events").unstarted(this::poll);
     }
 
@@ -125,6 +121,7 @@ public final class FlowStream implements AutoCloseable {
     private void deliver(FlowEvent event, RawEvent raw) {
         try {
             observer.seen(event, raw);
+            consumer.accept(event);
         } catch (RuntimeException failed) {
             LOG.warn("an observer failed to handle a flow event: {}", failed.toString());
         }

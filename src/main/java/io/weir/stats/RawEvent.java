@@ -40,12 +40,7 @@ public record RawEvent(
      * @param isDeleted whether this node has ended the connection, on request or because of {@code :on-idle :reset}
      */
     public record End(Duration duration, Duration idle, Flow.Totals totals, FlowEvent.Ending ending, boolean isDeleted)
-            implements Change {
-
-        public End(Duration duration, Duration idle, Flow.Totals totals, FlowEvent.Ending ending) {
-            this(duration, idle, totals, ending, ending == FlowEvent.Ending.DELETED);
-        }
-    }
+            implements Change {}
 
     /**
      * The data path has forwarded a FIN or an RST. This event is sent only if the node replicates its flows.

@@ -96,7 +96,7 @@ class TrafficTest {
     private void assertFirstConnectionIsTrackedUntilItCloses(ServerSocket server, String vip, String target)
             throws Exception {
         long deleted = dataplane.counters().expiry().flows(); // the records of deleted flows stay in the table
-        try (FlowStream stream = new FlowStream(dataplane.events(), names(target), event -> {})) {
+        try (FlowStream stream = new FlowStream(dataplane.events(), names(target), event -> {}, Optional.empty())) {
             try (TrafficLab.Conversation conversation = lab.new Conversation(server, vip)) {
                 conversation.exchange(42);
                 Flow flow = ConfirmedFlows.of(dataplane).getFirst();

@@ -39,7 +39,7 @@ public final class Events {
     }
 
     static RawEvent raw(int port) {
-        return raw(port, new RawEvent.End(Duration.ofMillis(1234), Duration.ofSeconds(10), TOTALS, Ending.FIN));
+        return raw(port, new RawEvent.End(Duration.ofMillis(1234), Duration.ofSeconds(10), TOTALS, Ending.FIN, false));
     }
 
     static RawEvent opening(int port) {

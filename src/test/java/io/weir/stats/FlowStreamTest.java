@@ -58,7 +58,7 @@ class FlowStreamTest {
 
     @Test
     void a_close_event_is_dated_at_the_last_packet_of_the_connection() throws Exception {
-        try (FlowStream stream = new FlowStream(source, NAMES, event -> {}).start()) {
+        try (FlowStream stream = new FlowStream(source, NAMES, event -> {}, Optional.empty()).start()) {
             Subscription<FlowEvent> all = stream.subscribe(10);
             Instant before = Instant.now();
             ring.add(Events.raw(4711));
@@ -73,7 +73,7 @@ class FlowStreamTest {
 
     @Test
     void a_flow_event_includes_the_tcp_sequence_number_offset_of_its_connection() throws Exception {
-        try (FlowStream stream = new FlowStream(source, NAMES, event -> {}).start()) {
+        try (FlowStream stream = new FlowStream(source, NAMES, event -> {}, Optional.empty()).start()) {
             Subscription<FlowEvent> all = stream.subscribe(10);
             RawEvent plain = Events.raw(4711);
             Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(-7, 8));
@@ -94,7 +94,7 @@ class FlowStreamTest {
 
     @Test
     void a_slow_subscriber_loses_events_without_delaying_others() throws Exception {
-        try (FlowStream stream = new FlowStream(source, NAMES, event -> {}).start()) {
+        try (FlowStream stream = new FlowStream(source, NAMES, event -> {}, Optional.empty()).start()) {
             Subscription<FlowEvent> slow = stream.subscribe(2);
             Subscription<FlowEvent> quick = stream.subscribe(1000);
             Subscription<Sourced<Closed>> ends = stream.subscribeToEnds(1000);
@@ -120,7 +120,7 @@ class FlowStreamTest {
         Consumer<FlowEvent> broken = event -> {
             throw new IllegalStateException("broken");
         };
-        try (FlowStream stream = new FlowStream(source, NAMES, broken).start()) {
+        try (FlowStream stream = new FlowStream(source, NAMES, broken, Optional.empty()).start()) {
             Subscription<FlowEvent> ended = stream.subscribe(10);
             Subscription<FlowEvent> other = stream.subscribe(10);
             ended.close();

@@ -1,5 +1,6 @@
 package io.weir.dataplane.host;
 
+import io.weir.linux.Libc;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.NetworkNamespace;
 import io.weir.linux.bpf.Pins;
@@ -71,7 +72,7 @@ public final class DataPathLocations {
 
     private static Optional<String> cookie(Path namespace) {
         try {
-            return Optional.of(Long.toUnsignedString(NetworkNamespace.run(namespace, NetworkNamespace::cookie)));
+            return Optional.of(Long.toUnsignedString(NetworkNamespace.run(namespace, Libc::networkNamespaceCookie)));
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             return Optional.empty();

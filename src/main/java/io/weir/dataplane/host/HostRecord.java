@@ -1,7 +1,7 @@
 package io.weir.dataplane.host;
 
 import io.weir.engine.DataplaneException;
-import io.weir.linux.NetworkNamespace;
+import io.weir.linux.Libc;
 import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.Pins;
 import io.weir.linux.files.LineFile;
@@ -202,7 +202,7 @@ public final class HostRecord {
     }
 
     private static String here() {
-        return Long.toUnsignedString(NetworkNamespace.cookie());
+        return Long.toUnsignedString(Libc.networkNamespaceCookie());
     }
 
     /** Whether a pinned BPF link is still attached. The link of a deleted interface reports the index 0. */

@@ -7,7 +7,7 @@ import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.abi.VipFilter;
 import io.weir.engine.image.Image;
-import io.weir.linux.NetworkNamespace;
+import io.weir.linux.Libc;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.model.ControlPlane.Rate;
@@ -53,7 +53,7 @@ public final class SettingsTable implements AutoCloseable {
         }
         write(NodeAbi.Settings.TCP_RETENTION, jiffies.of(TCP_RETENTION));
         write(NodeAbi.Settings.UDP_RETENTION, jiffies.of(UDP_RETENTION));
-        memory.writeLong(0, NodeAbi.Settings.NAMESPACE.offset(), NetworkNamespace.cookie());
+        memory.writeLong(0, NodeAbi.Settings.NAMESPACE.offset(), Libc.networkNamespaceCookie());
         if (places().key() == 0) {
             memory.writeLong(0, NodeAbi.Settings.TABLE_KEY.offset(), new SecureRandom().nextLong() | 1);
         }

@@ -79,7 +79,8 @@ public final class Decisions {
         return changes;
     }
 
-    private static <V> Iterable<ProxyTarget> differing(Map<ProxyTarget, V> before, Map<ProxyTarget, V> after) {
+    /** Returns the targets whose values differ, in order. */
+    public static <V> Iterable<ProxyTarget> differing(Map<ProxyTarget, V> before, Map<ProxyTarget, V> after) {
         if (before == after) {
             return List.of();
         }

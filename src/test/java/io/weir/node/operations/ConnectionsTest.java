@@ -105,7 +105,8 @@ class ConnectionsTest {
         public void close() {}
     };
 
-    private final FlowStatistics statistics = new FlowStatistics(source, NAMES, new FailureLog(new FakeFailures()));
+    private final FlowStatistics statistics =
+            new FlowStatistics(source, NAMES, new FailureLog(new FakeFailures()), Optional.empty());
 
     {
         statistics.start();
