@@ -96,7 +96,10 @@ public final class Libc {
         }
     }
 
-    /** The cookie of the calling thread's network namespace (SO_NETNS_COOKIE, kernel 5.14 or newer). It is unique until the next boot. */
+    /**
+     * The cookie of the calling thread's network namespace (SO_NETNS_COOKIE, kernel 5.14 or newer). It is unique until
+     * the next boot.
+     */
     public static long networkNamespaceCookie() {
         try (Descriptor socket = socket("opening a socket", AF_INET, SOCK_DGRAM_CLOEXEC, 0);
                 Arena arena = Arena.ofConfined()) {

@@ -4,6 +4,8 @@ package io.weir.model;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
 /** Standard hash functions. Text is hashed as UTF-8. */
@@ -21,6 +23,13 @@ public final class Hashes {
 
     public static byte[] sha256(String text) {
         return sha256().digest(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Returns a short hash of a text: the first 16 hexadecimal digits of its SHA-256. */
+    public static String fingerprint(Stream<String> parts) {
+        MessageDigest digest = sha256();
+        parts.forEach(part -> digest.update(part.getBytes(StandardCharsets.UTF_8)));
+        return HexFormat.of().formatHex(digest.digest(), 0, Long.BYTES);
     }
 
     public static long crc32(String text) {

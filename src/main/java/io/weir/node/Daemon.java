@@ -14,8 +14,8 @@ import io.weir.model.Desired;
 import io.weir.model.Outage;
 import io.weir.model.Settings;
 import io.weir.node.host.HeapWatch;
+import io.weir.node.host.HostAddresses;
 import io.weir.node.host.HostObstacles;
-import io.weir.node.host.OwnAddress;
 import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.SourceUses;
 import io.weir.node.host.SystemdNotifier;
@@ -187,7 +187,7 @@ public final class Daemon implements Configurations, AutoCloseable {
                 () -> SourceUses.of(node.status()),
                 node.outages()::all,
                 node.probes::firstChecks,
-                OwnAddress::is,
+                HostAddresses::isLocalCaller,
                 node.refusedCalls,
                 Version.text());
     }

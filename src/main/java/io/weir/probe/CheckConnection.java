@@ -2,6 +2,8 @@ package io.weir.probe;
 
 import io.weir.model.CheckOptions;
 import io.weir.model.Endpoint;
+import io.weir.model.IpAddress;
+import io.weir.model.ProxyProtocol;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -11,6 +13,8 @@ import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Future;
@@ -23,6 +27,11 @@ import jdk.net.ExtendedSocketOptions;
  * ends any blocking call. With per-read timeouts, a server that trickles bytes could delay the check forever.
  */
 final class CheckConnection implements AutoCloseable {
+
+    private static final byte[] V2_SIGNATURE = "\r\n\r\n\0\r\nQUIT\n".getBytes(StandardCharsets.US_ASCII);
+    private static final byte V2_PROXY = 0x21;
+    private static final byte TCP_OVER_IPV4 = 0x11;
+    private static final byte TCP_OVER_IPV6 = 0x21;
 
     /** The phase of a check, with the error message for a timeout in that phase. */
     enum Phase {
@@ -83,7 +92,7 @@ final class CheckConnection implements AutoCloseable {
         destination = Optional.of(address(probe.place()));
         socket.connect(destination.get());
         if (way.header().isPresent()) {
-            ProxyHeader.send(way.header().get(), socket);
+            sendProxyHeader(way.header().get(), socket);
         }
         Socket stream = probe.hasTls() ? tls.over(socket, probe, this) : socket;
         enter(Phase.ANSWER);
@@ -213,5 +222,35 @@ final class CheckConnection implements AutoCloseable {
         NoInterfaceException(String message) {
             super(message);
         }
+    }
+
+    /**
+     * Sends the PROXY protocol header. The header contains the addresses of the check's own connection, because
+     * every server accepts that form.
+     */
+    private static void sendProxyHeader(ProxyProtocol version, Socket socket) throws IOException {
+        IpAddress from = IpAddress.of(socket.getLocalAddress());
+        IpAddress to = IpAddress.of(socket.getInetAddress());
+        boolean isV4 = to.family() == IpAddress.Family.V4;
+        int length = 2 * to.bytes().length + 4;
+        socket.getOutputStream()
+                .write(
+                        switch (version) {
+                            case V1 ->
+                                ("PROXY TCP" + (isV4 ? 4 : 6) + " " + from + " " + to + " " + socket.getLocalPort()
+                                                + " " + socket.getPort() + "\r\n")
+                                        .getBytes(StandardCharsets.US_ASCII);
+                            case V2 ->
+                                ByteBuffer.allocate(V2_SIGNATURE.length + 4 + length)
+                                        .put(V2_SIGNATURE)
+                                        .put(V2_PROXY)
+                                        .put(isV4 ? TCP_OVER_IPV4 : TCP_OVER_IPV6)
+                                        .putShort((short) length)
+                                        .put(from.bytes())
+                                        .put(to.bytes())
+                                        .putShort((short) socket.getLocalPort())
+                                        .putShort((short) socket.getPort())
+                                        .array();
+                        });
     }
 }

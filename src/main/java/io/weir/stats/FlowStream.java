@@ -176,8 +176,8 @@ public final class FlowStream implements AutoCloseable {
      * The data path's request to probe the endpoints of a TCP connection. See {@code bpf/flow/probe.h}.
      *
      * @param source the client address and port as the target sees them
-     * @param target the target's address. It is empty if the target is no longer known. It is also empty for direct server
-     *     return, where the target's socket uses the VIP.
+     * @param target the target's address. It is empty if the target is no longer known. It is also empty for direct
+     *     server return, where the target's socket uses the VIP.
      * @param isDeleted whether the connection was deleted on this node. If so, both ends still need a TCP reset.
      */
     public record ProbeRequest(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.cluster.revision;
 
+import io.weir.model.Hashes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -163,6 +164,6 @@ public record Revision(Header header, String stored) {
     }
 
     private static String hash(String text) {
-        return TextFingerprint.of(Stream.of(text));
+        return Hashes.fingerprint(Stream.of(text));
     }
 }

@@ -1,7 +1,7 @@
 package io.weir.dataplane.host;
 
-import io.weir.linux.Libc;
 import io.weir.engine.DataplaneException;
+import io.weir.linux.Libc;
 import io.weir.linux.NetworkNamespace;
 import io.weir.linux.bpf.Pins;
 import java.io.IOException;

@@ -5,6 +5,7 @@ import io.weir.linux.Libc;
 import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.Pins;
 import io.weir.linux.files.LineFile;
+import io.weir.linux.files.LockFile;
 import io.weir.linux.files.OwnFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +42,9 @@ public final class HostRecord {
     static final String INTERFACE = "(?!\\.{1,2}(/|$))[^/:\\s]{1,15}";
 
     private static final Logger LOG = LoggerFactory.getLogger(HostRecord.class);
+
+    private static final LockFile HOST_LOCK =
+            new LockFile(OwnFiles.RUN.resolve("data-paths.lock"), OwnFiles.RUN.resolve("host.lock"));
 
     private final Path pinPath;
     private final LineFile file;
@@ -228,6 +233,18 @@ public final class HostRecord {
                     OwnFiles.FOR_ALL);
         } catch (IOException failed) {
             throw new DataplaneException("cannot write " + file.path() + ": " + failed.getMessage(), 0, failed);
+        }
+    }
+
+    /**
+     * Runs the work while holding a host-wide lock, which is not reentrant. A process holds it while it reads the
+     * records of other data paths and changes its own.
+     */
+    static synchronized <T> T withHostLock(Supplier<T> work) {
+        try (LockFile.Held _ = HOST_LOCK.lock()) {
+            return work.get();
+        } catch (IOException failed) {
+            throw new DataplaneException("cannot lock the data paths of this host: " + failed.getMessage(), 0, failed);
         }
     }
 }

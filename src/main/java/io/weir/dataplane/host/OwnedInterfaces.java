@@ -23,7 +23,7 @@ public record OwnedInterfaces(HostRecord record) {
      * @throws DataplaneException if another data path owns the interface
      */
     public void take(String name, int index) {
-        HostLock.holding(() -> {
+        HostRecord.withHostLock(() -> {
             record.others().stream()
                     .filter(other -> is(other.find(KIND, name), index))
                     .findFirst()

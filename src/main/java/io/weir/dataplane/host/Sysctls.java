@@ -57,7 +57,7 @@ public final class Sysctls {
         if (!Files.isDirectory(ROOT.resolve("ipv6"))) {
             return List.of();
         }
-        return HostLock.holding(() -> {
+        return HostRecord.withHostLock(() -> {
             String interfacePath = "ipv6/conf/" + interfaceName + "/forwarding";
             boolean forwards = read(ALL_IPV6).equals("1");
             if (forwards && record.others().stream().noneMatch(other -> other.has(KIND, ALL_IPV6))) {
@@ -134,7 +134,7 @@ public final class Sysctls {
      * drop all default routes learned from router advertisements. So it is inherited from {@code conf/default} instead.
      */
     static void createForwarding(String interfaceName, Runnable create) {
-        HostLock.holding(() -> {
+        HostRecord.withHostLock(() -> {
             Optional<String> before =
                     Files.exists(ROOT.resolve(DEFAULT_IPV6)) ? Optional.of(read(DEFAULT_IPV6)) : Optional.empty();
             before.ifPresent(_ -> write(DEFAULT_IPV6, "1"));
@@ -156,7 +156,7 @@ public final class Sysctls {
 
     /** Reserves these ports, so that the kernel does not use them as ephemeral ports. */
     public List<String> reservePorts(PortRange ports) {
-        return HostLock.holding(() -> {
+        return HostRecord.withHostLock(() -> {
             String before = read(RESERVED_PORTS);
             if (Stream.of(before.split(","))
                     .filter(range -> range.contains("-"))
@@ -194,7 +194,7 @@ public final class Sysctls {
     }
 
     private List<String> restore(Predicate<HostRecord.Entry> filter) {
-        return HostLock.holding(() -> {
+        return HostRecord.withHostLock(() -> {
             List<String> done = new ArrayList<>();
             List<HostRecord> others = record.others();
             for (HostRecord.Entry entry :
@@ -221,7 +221,7 @@ public final class Sysctls {
     }
 
     private List<String> set(List<String> paths) {
-        return HostLock.holding(() -> setWhileLocked(paths));
+        return HostRecord.withHostLock(() -> setWhileLocked(paths));
     }
 
     private List<String> setWhileLocked(List<String> paths) {

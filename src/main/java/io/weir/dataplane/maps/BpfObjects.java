@@ -20,6 +20,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,6 +65,12 @@ public final class BpfObjects implements AutoCloseable {
             List.of(ORDER),
             HELLO_OBJECT,
             List.of(HELLO, TICK));
+
+    private static final Set<Integer> TEMPORARY_ERRORS = Set.of(Errno.EAGAIN, Errno.ENOMEM, Errno.EBUSY);
+    private static final long FIRST_PAUSE_NANOS = 1_000_000L;
+
+    /** The attempts to arm the expiry timer. The pause doubles each time, so together they take two seconds. */
+    static final int TIMER_ATTEMPTS = 12;
 
     private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();
     private final Map<String, List<Btf.MapDeclaration>> declarations = new ConcurrentHashMap<>();
@@ -189,7 +197,7 @@ public final class BpfObjects implements AutoCloseable {
      * @throws KernelException if the timer cannot be started
      */
     public void startExpiry() {
-        ExpiryTimer.start(program(EXPIRE)::run, LockSupport::parkNanos);
+        armExpiryTimer(program(EXPIRE)::run, LockSupport::parkNanos);
     }
 
     private static List<String> programs(String object) {
@@ -256,5 +264,24 @@ public final class BpfObjects implements AutoCloseable {
         maps.values().forEach(BpfMap::close);
         programs.clear();
         maps.clear();
+    }
+
+    /**
+     * Starts the BPF timer that removes expired flows. The program that starts the timer cannot block, so it fails if
+     * memory is not immediately available or the timer is running on another CPU. These temporary errors are retried.
+     *
+     * @param arm runs the BPF program that arms the timer, and returns 0 or an errno
+     * @param pause waits for a number of nanoseconds
+     * @throws KernelException with the last errno
+     */
+    static void armExpiryTimer(IntSupplier arm, LongConsumer pause) {
+        int error = arm.getAsInt();
+        for (int attempt = 1; TEMPORARY_ERRORS.contains(error) && attempt < TIMER_ATTEMPTS; attempt++) {
+            pause.accept(FIRST_PAUSE_NANOS << (attempt - 1));
+            error = arm.getAsInt();
+        }
+        if (error != 0) {
+            throw new KernelException("starting the expiry timer", error);
+        }
     }
 }

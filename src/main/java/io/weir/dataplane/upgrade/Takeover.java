@@ -20,8 +20,11 @@ import io.weir.model.Settings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
@@ -51,6 +54,9 @@ public final class Takeover implements AutoCloseable {
 
     /** The second copy also takes flows created this long before the first copy began, because the clock lags. */
     private static final int OVERLAP_SECONDS = 2;
+
+    private static final long EVICTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
+    private static final long EVICTION_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final MapSets sets;
     private final BpfObjects objects;
@@ -162,7 +168,7 @@ public final class Takeover implements AutoCloseable {
     private void requireCapacity(MapSets.Opened source) {
         int limit = sizes.maxConnections();
         if (source.isOwnAbi() && Migration.flows(source) > limit) {
-            SilentFlows.evict(source.maps(), limit);
+            evictSilentFlows(source.maps(), limit);
         }
         long flows = Migration.flows(source);
         if (flows > limit) {
@@ -265,5 +271,28 @@ public final class Takeover implements AutoCloseable {
     public void close() {
         settings.close();
         commands.close();
+    }
+
+    /**
+     * Reduces the number of flows before a migration to a smaller table, by making the expiry timer treat the table as
+     * full. The timer then frees the records that it otherwise keeps: those of deleted flows and of timed-out idle
+     * flows.
+     *
+     * <p>Waits until at most {@code room} flows are left, the whole table was scanned, or 20 seconds have passed.
+     */
+    private static void evictSilentFlows(Map<String, BpfMap> maps, int room) {
+        Counters counters = new Counters(name -> Objects.requireNonNull(maps.get(name), name));
+        try (SettingsTable settings = new SettingsTable(Objects.requireNonNull(maps.get(MapShape.SETTINGS)))) {
+            int highWatermark = settings.highWatermark();
+            settings.writeHighWatermark(0);
+            Counters.Expiry before = counters.expiry();
+            long until = System.nanoTime() + EVICTION_TIMEOUT_NANOS;
+            Counters.Expiry now = before;
+            while (now.flows() > room && now.rounds() - before.rounds() < 2 && System.nanoTime() < until) {
+                LockSupport.parkNanos(EVICTION_PAUSE_NANOS);
+                now = counters.expiry();
+            }
+            settings.writeHighWatermark(highWatermark);
+        }
     }
 }

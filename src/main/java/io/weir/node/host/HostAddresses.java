@@ -4,6 +4,7 @@ import io.weir.config.setup.Network.Held;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
 import io.weir.linux.net.OwnAddresses;
+import io.weir.linux.net.RoutingTable;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
@@ -16,6 +17,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A snapshot of this host's addresses.
@@ -25,6 +28,8 @@ import java.util.stream.Stream;
  * @param networks the networks of the Ethernet addresses
  */
 public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet, Set<Cidr> networks) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(HostAddresses.class);
 
     /** Reads the addresses of the calling thread's network namespace. */
     public static HostAddresses read() {
@@ -94,5 +99,27 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
 
     public boolean isOnLink(IpAddress address) {
         return networks.stream().anyMatch(network -> network.contains(address));
+    }
+
+    /**
+     * Whether a packet with this source address can only come from this host. The address cannot be spoofed, because
+     * the kernel drops incoming packets that have a local source address. Other containers and network namespaces on
+     * the machine do not count as this host.
+     *
+     * @return false if the kernel cannot be queried
+     */
+    public static boolean isLocalCaller(IpAddress address) {
+        if (address.isLoopback()) {
+            return true;
+        }
+        if (address.isLinkLocal()) {
+            return false; // a neighbour on another link can have the same link-local address
+        }
+        try (RoutingTable routes = new RoutingTable()) {
+            return routes.isOwn(address.bytes());
+        } catch (RuntimeException failed) { // for example, too many open files
+            LOG.debug("cannot find out whether {} is an address of this host: {}", address, failed.getMessage());
+            return false;
+        }
     }
 }

@@ -12,6 +12,7 @@ import io.weir.api.Routes;
 import io.weir.api.SniRoutes;
 import io.weir.engine.Notice.WeightsNotice;
 import io.weir.engine.RefusedException;
+import io.weir.engine.RefusedException.Reason;
 import io.weir.engine.RouteChange;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
@@ -32,12 +33,14 @@ import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.Subscription;
+import io.weir.probe.NameStatus;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -257,7 +260,41 @@ public class EngineOperations implements Operations {
 
     @Override
     public Dns dns() {
-        return new EngineDns(engine, probes);
+        return new Dns() {
+            @Override
+            public List<NameStatus> list() {
+                return List.copyOf(probes.names());
+            }
+
+            @Override
+            public List<NameStatus> of(String proxy) {
+                Set<String> hosts = require(proxy)
+                        .proxy()
+                        .names()
+                        .map(Destination.Named::host)
+                        .collect(Collectors.toSet());
+                return list().stream()
+                        .filter(name -> hosts.contains(name.host()))
+                        .toList();
+            }
+
+            @Override
+            public Optional<NameStatus> find(String host) {
+                return list().stream().filter(name -> name.host().equals(host)).findFirst();
+            }
+
+            @Override
+            public CompletionStage<NameStatus> resolveNow(String host) {
+                return probes.resolveNow(host)
+                        .orElseThrow(() ->
+                                new RefusedException(Reason.UNRESOLVED_NAME, "no target has the name '" + host + "'"));
+            }
+
+            @Override
+            public Subscription<NameStatus> subscribe(int capacity) {
+                return probes.subscribe(capacity);
+            }
+        };
     }
 
     @Override

@@ -3,11 +3,11 @@ package io.weir.node.peers;
 
 import io.weir.cluster.ConfigLinks;
 import io.weir.cluster.revision.ConfigFrame;
-import io.weir.cluster.revision.TextFingerprint;
 import io.weir.config.ServedText;
 import io.weir.engine.Scheduler;
 import io.weir.model.Change;
 import io.weir.model.Desired;
+import io.weir.model.Hashes;
 import io.weir.model.NodeId;
 import java.time.Duration;
 import java.util.List;
@@ -45,7 +45,7 @@ final class Comparison implements AutoCloseable {
         peerReports.keySet().retainAll(peers);
         Desired present = configuration.get();
         if (!peers.isEmpty() && !fingerprinted.equals(Optional.of(present))) {
-            fingerprint = TextFingerprint.of(text(present));
+            fingerprint = Hashes.fingerprint(text(present));
             fingerprinted = Optional.of(present);
         }
         peers.forEach(peer -> links.send(
@@ -53,7 +53,7 @@ final class Comparison implements AutoCloseable {
     }
 
     private static Stream<String> text(Desired desired) {
-        return ServedText.of(desired, secret -> TextFingerprint.of(Stream.of(secret)));
+        return ServedText.of(desired, secret -> Hashes.fingerprint(Stream.of(secret)));
     }
 
     private String text() {

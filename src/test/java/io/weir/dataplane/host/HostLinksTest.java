@@ -105,7 +105,7 @@ class HostLinksTest {
     })
     void on_old_kernels_redirect_support_depends_on_the_driver_and_an_attached_program(
             String driver, boolean runsNative, boolean takes) {
-        assertThat(RedirectSupport.takesFrames(driver, runsNative)).isEqualTo(takes);
+        assertThat(HostLinks.takesFrames(driver, runsNative)).isEqualTo(takes);
     }
 
     private static HostLinks host(Predicate<NetworkLink> stripsTags) {

@@ -49,11 +49,11 @@ class ExpiryTimerTest {
             answers.add(Errno.ENOMEM);
         }
         assertThatThrownBy(this::start).hasMessageStartingWith("starting the expiry timer failed: ENOMEM");
-        assertThat(attempts).isEqualTo(ExpiryTimer.ATTEMPTS);
+        assertThat(attempts).isEqualTo(BpfObjects.TIMER_ATTEMPTS);
     }
 
     private void start() {
-        ExpiryTimer.start(
+        BpfObjects.armExpiryTimer(
                 () -> {
                     attempts++;
                     return answers.isEmpty() ? 0 : answers.remove();
