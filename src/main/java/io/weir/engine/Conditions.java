@@ -5,8 +5,11 @@ import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
 import io.weir.policy.Drain;
 import io.weir.policy.LeastConnections;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeSet;
 
 /**
  * The runtime state of targets. A target that is in none of the maps has its configured weight. Times are milliseconds
@@ -85,5 +88,16 @@ public record Conditions(
 
     public Conditions withTallies(Map<Endpoint, Tally> other) {
         return new Conditions(health, forced, circuits, drains, backSince, balances, other);
+    }
+
+    /** Returns the targets whose values differ, in order. */
+    public static <V> Iterable<ProxyTarget> differing(Map<ProxyTarget, V> before, Map<ProxyTarget, V> after) {
+        if (before == after) {
+            return List.of();
+        }
+        TreeSet<ProxyTarget> targets = new TreeSet<>(before.keySet());
+        targets.addAll(after.keySet());
+        targets.removeIf(target -> Objects.equals(before.get(target), after.get(target)));
+        return targets;
     }
 }

@@ -1,6 +1,5 @@
 package io.weir.engine;
 
-import io.weir.engine.facts.Decisions;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
@@ -86,7 +85,7 @@ public sealed interface Notice {
 
     private static <V> void differences(
             Map<ProxyTarget, V> before, Map<ProxyTarget, V> after, BiConsumer<ProxyTarget, Optional<V>> consumer) {
-        Decisions.differing(before, after)
+        Conditions.differing(before, after)
                 .forEach(target -> consumer.accept(target, Optional.ofNullable(after.get(target))));
     }
 }

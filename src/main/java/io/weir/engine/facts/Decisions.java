@@ -9,10 +9,8 @@ import io.weir.policy.HealthTrack;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /** Finds the changes of health, circuits and drains that this node has made and must send to its peers. */
 public final class Decisions {
@@ -49,7 +47,7 @@ public final class Decisions {
             return List.of();
         }
         List<Decision> decisions = new ArrayList<>();
-        for (ProxyTarget target : differing(before.circuits(), now.circuits())) {
+        for (ProxyTarget target : Conditions.differing(before.circuits(), now.circuits())) {
             circuit(
                             target,
                             before.circuits().getOrDefault(target, Circuit.CLOSED),
@@ -57,7 +55,7 @@ public final class Decisions {
                             after)
                     .ifPresent(decisions::add);
         }
-        for (ProxyTarget target : differing(before.drains(), now.drains())) {
+        for (ProxyTarget target : Conditions.differing(before.drains(), now.drains())) {
             drain(
                             target,
                             Optional.ofNullable(before.drains().get(target)),
@@ -71,23 +69,12 @@ public final class Decisions {
     public static Map<ProxyTarget, Optional<Boolean>> forced(Conditions before, State after) {
         Map<ProxyTarget, Boolean> now = after.conditions().forced();
         Map<ProxyTarget, Optional<Boolean>> changes = new TreeMap<>();
-        for (ProxyTarget target : differing(before.forced(), now)) {
+        for (ProxyTarget target : Conditions.differing(before.forced(), now)) {
             if (after.desired().isPresent() && isConfigured(target, after)) {
                 changes.put(target, Optional.ofNullable(now.get(target)));
             }
         }
         return changes;
-    }
-
-    /** Returns the targets whose values differ, in order. */
-    public static <V> Iterable<ProxyTarget> differing(Map<ProxyTarget, V> before, Map<ProxyTarget, V> after) {
-        if (before == after) {
-            return List.of();
-        }
-        TreeSet<ProxyTarget> targets = new TreeSet<>(before.keySet());
-        targets.addAll(after.keySet());
-        targets.removeIf(target -> Objects.equals(before.get(target), after.get(target)));
-        return targets;
     }
 
     /**
