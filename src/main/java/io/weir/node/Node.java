@@ -48,7 +48,6 @@ import io.weir.node.operations.StoredClients;
 import io.weir.node.operations.TrackedConnections;
 import io.weir.node.peers.ClusterControl;
 import io.weir.node.peers.ClusterService;
-import io.weir.node.peers.MembershipNotifier;
 import io.weir.node.peers.SharedConfiguration;
 import io.weir.node.peers.StoredRevisions;
 import io.weir.node.problems.ForwardingOff;
@@ -217,7 +216,7 @@ public final class Node implements AutoCloseable {
                 SharedConfiguration::close);
         this.operations = new NodeOperations(local, shared.revisions(), this::applySettings);
         clusterService.ifPresent(cluster -> {
-            MembershipNotifier.start(scheduler, cluster.membership(), dataplane, engine::announce);
+            cluster.watchMembers(scheduler, dataplane, engine::announce);
             cluster.start(engine, probes);
             resources.add(cluster, ClusterService::close);
         });

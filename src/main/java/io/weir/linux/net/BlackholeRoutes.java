@@ -14,20 +14,18 @@ import java.util.List;
  */
 public record BlackholeRoutes(int metric) {
 
-    private static final int RTM_NEWROUTE = 24;
     private static final int RTM_DELROUTE = 25;
     private static final int RTN_BLACKHOLE = 6;
-    private static final int RTA_DST = 1;
-    private static final int RTA_PRIORITY = 6;
+
     private static final int NLM_F_EXCL = 0x200;
 
     /** The routing protocol id that marks Weir's routes. /etc/iproute2/rt_protos assigns it to no routing daemon. */
     private static final int PROTOCOL = 87;
 
     /** Returns the routes with this instance's protocol id and metric, from all routing tables. */
-    public List<KernelRoutes.Route> all() {
-        List<KernelRoutes.Route> found = new ArrayList<>();
-        KernelRoutes.forEach(route -> {
+    public List<RoutingTable.Route> all() {
+        List<RoutingTable.Route> found = new ArrayList<>();
+        RoutingTable.forEach(route -> {
             if (route.protocol() == PROTOCOL && route.priority() == metric) {
                 found.add(route);
             }
@@ -39,7 +37,7 @@ public record BlackholeRoutes(int metric) {
     public void add(int table, byte[] address, int prefixLength) {
         change(
                 "adding a route",
-                RTM_NEWROUTE,
+                RoutingTable.RTM_NEWROUTE,
                 NetlinkMessage.NLM_F_CREATE | NLM_F_EXCL,
                 table,
                 address,
@@ -55,8 +53,8 @@ public record BlackholeRoutes(int metric) {
             String operation, int type, int flags, int table, byte[] address, int prefixLength, int ignoredErrno) {
         NetlinkBody route = new NetlinkBody()
                 .numbers(Libc.family(address) | prefixLength << 8, table | PROTOCOL << 8 | RTN_BLACKHOLE << 24, 0)
-                .put(RTA_DST, address)
-                .put(RTA_PRIORITY, metric);
+                .put(RoutingTable.RTA_DST, address)
+                .put(RoutingTable.RTA_PRIORITY, metric);
         try (NetlinkSocket socket = NetlinkSocket.route()) {
             socket.change(operation, type, flags, route);
         } catch (KernelException refused) {

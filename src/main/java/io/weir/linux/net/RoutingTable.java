@@ -1,25 +1,39 @@
 package io.weir.linux.net;
 
 import io.weir.linux.Libc;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Looks up kernel routes (RTM_GETROUTE) in the calling thread's network namespace. Policy rules are applied. */
+/** Reads kernel routes (RTM_GETROUTE) in the calling thread's network namespace. Lookups apply the policy rules. */
 public final class RoutingTable implements AutoCloseable {
 
-    private static final short RTM_NEWROUTE = 24;
+    static final short RTM_NEWROUTE = 24;
     private static final short RTM_GETROUTE = 26;
-    private static final int RTA_DST = 1;
+    static final int RTA_DST = 1;
     private static final short RTA_OIF = 4;
+    private static final int RTA_GATEWAY = 5;
+    static final int RTA_PRIORITY = 6;
     private static final short RTA_PREFSRC = 7;
+    private static final int RTA_MULTIPATH = 9;
+    private static final int RTA_TABLE = 15;
+    private static final int RTA_VIA = 18;
     private static final byte RTN_UNICAST = 1;
     private static final byte RTN_LOCAL = 2;
+    private static final int RTM_F_CLONED = 0x200;
 
     /** The size of struct rtmsg. */
     private static final int ROUTE = 12;
 
     private static final int TYPE = 7;
+
+    /** The size of struct rtnexthop. */
+    private static final int NEXT_HOP = 8;
 
     private final NetlinkSocket socket = NetlinkSocket.route();
 
@@ -79,5 +93,83 @@ public final class RoutingTable implements AutoCloseable {
     @Override
     public void close() {
         socket.close();
+    }
+
+    /**
+     * A route.
+     *
+     * @param destination the prefix: 4 or 16 bytes in network order
+     * @param priority the metric; the lowest one for a prefix applies
+     * @param isLocal whether the destination is an address of this host
+     * @param hops the next hops; empty unless it is a unicast route
+     * @param protocol the id of the route's creator (RTPROT_*)
+     */
+    public record Route(
+            int table,
+            byte[] destination,
+            int prefixLength,
+            int priority,
+            boolean isLocal,
+            List<Hop> hops,
+            int protocol) {}
+
+    /** A next hop. {@code gateway} has 4 or 16 bytes, or is empty if the destination is on the link. */
+    public record Hop(int interfaceIndex, byte[] gateway) {}
+
+    /**
+     * Passes each route of all routing tables to {@code reader} without building a list, because a router can have a
+     * million routes.
+     */
+    public static void forEach(Consumer<Route> reader) {
+        try (NetlinkSocket socket = NetlinkSocket.route()) {
+            socket.forEach("routes", RTM_GETROUTE, new byte[ROUTE], message -> {
+                if (message.body().limit() >= ROUTE && (message.body().getInt(8) & RTM_F_CLONED) == 0) {
+                    reader.accept(route(message));
+                }
+            });
+        }
+    }
+
+    private static Route route(NetlinkMessage message) {
+        NetlinkMessage.Attributes attributes = message.attributes(ROUTE);
+        int type = message.body().get(TYPE);
+        int addressBytes = message.body().get(0) == Libc.AF_INET6 ? 16 : 4;
+        return new Route(
+                attributes.has(RTA_TABLE)
+                        ? attributes.number(RTA_TABLE)
+                        : message.body().get(4) & 0xff,
+                Arrays.copyOf(attributes.bytes(RTA_DST), addressBytes),
+                message.body().get(1) & 0xff,
+                attributes.number(RTA_PRIORITY),
+                type == RTN_LOCAL,
+                type == RTN_UNICAST ? hops(attributes) : List.of(),
+                message.body().get(5) & 0xff);
+    }
+
+    private static List<Hop> hops(NetlinkMessage.Attributes attributes) {
+        if (!attributes.has(RTA_MULTIPATH)) {
+            return attributes.has(RTA_OIF)
+                    ? List.of(new Hop(attributes.number(RTA_OIF), gateway(attributes)))
+                    : List.of();
+        }
+        List<Hop> hops = new ArrayList<>();
+        ByteBuffer paths = attributes.values().get(RTA_MULTIPATH);
+        int at = 0;
+        while (paths != null && at + NEXT_HOP <= paths.limit()) {
+            int length = paths.getShort(at) & 0xffff;
+            if (length < NEXT_HOP || at + length > paths.limit()) {
+                break;
+            }
+            ByteBuffer path = paths.slice(at, length).order(paths.order());
+            hops.add(new Hop(path.getInt(4), gateway(NetlinkMessage.Attributes.of(path, NEXT_HOP))));
+            at += (length + 3) / 4 * 4;
+        }
+        return hops;
+    }
+
+    /** Returns a route's gateway. The IPv6 gateway of an IPv4 route is in RTA_VIA, after a 2-byte address family. */
+    private static byte[] gateway(NetlinkMessage.Attributes attributes) {
+        byte[] via = attributes.bytes(RTA_VIA);
+        return via.length > 2 ? Arrays.copyOfRange(via, 2, via.length) : attributes.bytes(RTA_GATEWAY);
     }
 }

@@ -2,9 +2,9 @@ package io.weir.node.host;
 
 import io.weir.dataplane.host.NextHopNeighbours;
 import io.weir.engine.Scheduler;
-import io.weir.linux.net.KernelRoutes;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
+import io.weir.linux.net.RoutingTable;
 import io.weir.model.Endpoint;
 import java.nio.file.Path;
 import java.util.Set;
@@ -65,7 +65,7 @@ public final class NextHopWatch implements AutoCloseable {
     private void scan() {
         try {
             NextHops hops = new NextHops(targets, NetworkInterfaces.all());
-            KernelRoutes.forEach(hops::add);
+            RoutingTable.forEach(hops::add);
             Set<Integer> links = NetworkLink.all().stream()
                     .filter(link -> link.isUp() && link.hardwareType() == NetworkInterfaces.ARPHRD_ETHER)
                     .map(NetworkLink::index)

@@ -1,8 +1,8 @@
 package io.weir.node.host;
 
 import io.weir.dataplane.host.NextHopNeighbours.NextHop;
-import io.weir.linux.net.KernelRoutes.Hop;
-import io.weir.linux.net.KernelRoutes.Route;
+import io.weir.linux.net.RoutingTable.Hop;
+import io.weir.linux.net.RoutingTable.Route;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;

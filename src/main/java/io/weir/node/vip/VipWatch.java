@@ -5,10 +5,14 @@ import io.weir.linux.files.LineFile;
 import io.weir.policy.VipRole;
 import io.weir.policy.VipRole.Told;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,8 +28,11 @@ public final class VipWatch implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipWatch.class);
 
+    /** A line of the stored roles: the time of the last change, the role and the VRRP instance. */
+    private static final Pattern STORED_ROLE = Pattern.compile("([0-9]{1,18}) ([A-Z]+) (.+)");
+
     private final VipRoles roles = new VipRoles();
-    private final RoleRecord record;
+    private final LineFile record;
     private final Consumer<VipNotice> listener;
     private final Inference inference;
     private volatile Optional<NotifyFifo> fifo = Optional.empty();
@@ -45,7 +52,7 @@ public final class VipWatch implements AutoCloseable {
 
     public VipWatch(LineFile record, Inference inference, Consumer<VipNotice> listener) {
         this.inference = inference;
-        this.record = new RoleRecord(record);
+        this.record = record;
         this.listener = listener;
     }
 
@@ -56,15 +63,41 @@ public final class VipWatch implements AutoCloseable {
         }
         fifo.ifPresent(NotifyFifo::close);
         path = wanted;
-        roles.restore(wanted.isPresent() ? record.read() : Map.of());
+        roles.restore(wanted.isPresent() ? lastKnown(record) : Map.of());
         isReported = !roles.all().isEmpty();
         missingReports = Optional.empty();
         fifo = wanted.map(file -> new NotifyFifo(file, this::onLine, isUnreadable -> infer(file, isUnreadable)));
     }
 
-    /** Reads the VRRP roles that a stopped node has stored. Returns an empty map if the file does not exist. */
-    public static Map<String, VipRole> lastKnown(LineFile record) {
-        return new RoleRecord(record).read();
+    /** Reads the stored VRRP roles. A missing file counts as empty, and malformed lines are skipped. */
+    public static Map<String, VipRole> lastKnown(LineFile file) {
+        Map<String, VipRole> roles = new HashMap<>();
+        for (String text : file.text().split("\n")) {
+            Matcher line = STORED_ROLE.matcher(text);
+            if (line.matches()) {
+                Optional<Told> reported = Told.of(line.group(2));
+                reported.ifPresent(
+                        word -> roles.put(line.group(3), VipRole.first(word, Long.parseLong(line.group(1)))));
+            }
+        }
+
+        return roles;
+    }
+
+    static void store(LineFile file, Map<String, VipRole> roles) {
+        List<String> lines = roles.entrySet().stream()
+                .map(entry -> entry.getValue().since() + " " + reported(entry.getValue()) + " " + entry.getKey())
+                .toList();
+        file.tryWrite(lines, "the VRRP roles are not kept for the next start");
+    }
+
+    private static Told reported(VipRole role) {
+        return switch (role) {
+            case VipRole.Master _ -> Told.MASTER;
+            case VipRole.Backup _ -> Told.BACKUP;
+            case VipRole.Fault _ -> Told.FAULT;
+            case VipRole.Stopped _ -> Told.STOP;
+        };
     }
 
     /** The roles by VRRP instance; empty until keepalived reports one. */
@@ -81,7 +114,7 @@ public final class VipWatch implements AutoCloseable {
         synchronized (roles) {
             if (isUnreadable && isReported) {
                 isReported = false;
-                record.write(Map.of());
+                store(record, Map.of());
             }
             if (isReported) {
                 return;
@@ -109,7 +142,7 @@ public final class VipWatch implements AutoCloseable {
                 isReported = true;
             }
             if (isFirst || change.isPresent()) {
-                record.write(roles.all());
+                store(record, roles.all());
             }
             change.ifPresent(listener);
         }

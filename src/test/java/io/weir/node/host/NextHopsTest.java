@@ -2,8 +2,8 @@ package io.weir.node.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.linux.net.KernelRoutes.Hop;
-import io.weir.linux.net.KernelRoutes.Route;
+import io.weir.linux.net.RoutingTable.Hop;
+import io.weir.linux.net.RoutingTable.Route;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;

@@ -173,8 +173,7 @@ class VipWatchTest {
 
     @Test
     void stored_vrrp_roles_are_ignored_while_the_keepalived_FIFO_is_unreadable() throws Exception {
-        new RoleRecord(RuntimeFile.ROLES.at(directory.resolve("record")))
-                .write(Map.of("clients", new VipRole.Master(0)));
+        VipWatch.store(RuntimeFile.ROLES.at(directory.resolve("record")), Map.of("clients", new VipRole.Master(0)));
         Files.createDirectories(fifo);
         try (VipWatch watch = watch()) {
             awaitRoles(watch, "{clients=stopped}");

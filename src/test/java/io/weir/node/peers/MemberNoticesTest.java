@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-class MembershipNotifierTest {
+class MemberNoticesTest {
 
     private static final NodeId NODE = new NodeId("lb-2");
     private static final UUID BOOT = new UUID(0, 1);
@@ -40,6 +40,6 @@ class MembershipNotifierTest {
     @ParameterizedTest
     @MethodSource("events")
     void each_membership_event_maps_to_its_notice(MembershipEvent event, MemberChange change, String detail) {
-        assertThat(MembershipNotifier.notice(event)).isEqualTo(new MemberNotice(NODE, change, detail));
+        assertThat(ClusterService.notice(event)).isEqualTo(new MemberNotice(NODE, change, detail));
     }
 }
