@@ -96,4 +96,11 @@ public final class Libbpf {
             return messages.toString();
         }
     }
+
+    /** Allocates one of libbpf's option structs, which all begin with their own size. */
+    public static MemorySegment options(Arena arena, int bytes) {
+        MemorySegment options = arena.allocate(bytes, 8);
+        options.set(JAVA_LONG, 0, bytes);
+        return options;
+    }
 }

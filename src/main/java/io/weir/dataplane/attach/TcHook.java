@@ -7,7 +7,6 @@ import io.weir.dataplane.host.OwnedInterfaces;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.BpfProgram;
-import io.weir.linux.bpf.TcChain;
 import io.weir.linux.bpf.TcDirection;
 import io.weir.linux.bpf.TcFilter;
 import java.nio.file.Files;
@@ -81,7 +80,7 @@ public final class TcHook {
             return List.of();
         }
         try (BpfLink link = BpfLink.open(pin)) {
-            return TcChain.ahead(index, direction, link.info().programId());
+            return BpfLink.tcxAhead(index, direction, link.info().programId());
         }
     }
 

@@ -2,13 +2,17 @@ package io.weir.linux.bpf;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.weir.linux.Descriptor;
+import io.weir.linux.Errno;
+import io.weir.linux.KernelException;
+import io.weir.linux.Libbpf;
 import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * A BPF link: a program that is attached to a hook. The program stays attached as long as a descriptor or a pin refers
@@ -35,6 +39,12 @@ public final class BpfLink implements AutoCloseable {
     private static final NativeFunction RAW_TRACEPOINT =
             NativeFunction.libbpfInt("bpf_raw_tracepoint_open", ADDRESS, JAVA_INT);
     private static final NativeFunction DETACH = NativeFunction.libbpfInt("bpf_link_detach", JAVA_INT);
+
+    /** The maximum number of attached programs to query. Real interfaces have far fewer. */
+    private static final int MAX_PROGRAMS = 16;
+
+    private static final NativeFunction QUERY =
+            NativeFunction.libbpfInt("bpf_prog_query", JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, ADDRESS);
 
     private final Descriptor descriptor;
 
@@ -65,7 +75,7 @@ public final class BpfLink implements AutoCloseable {
                 FIRST);
     }
 
-    static int tcxType(TcDirection direction) {
+    private static int tcxType(TcDirection direction) {
         return direction == TcDirection.INGRESS ? TCX_INGRESS : TCX_EGRESS;
     }
 
@@ -109,10 +119,48 @@ public final class BpfLink implements AutoCloseable {
 
     private static BpfLink create(String operation, BpfProgram program, int interfaceIndex, int type, int flags) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
-            options.set(JAVA_LONG, 0, OPTIONS_BYTES);
+            MemorySegment options = Libbpf.options(arena, OPTIONS_BYTES);
             options.set(JAVA_INT, FLAGS, flags);
             return new BpfLink(CREATE.check(operation, program.descriptor(), interfaceIndex, type, options));
+        }
+    }
+
+    /**
+     * Lists the TC programs of an interface that run before a given program (TCX, kernel 6.6 or newer).
+     *
+     * @param id the id of the given program
+     * @return each program's id and name, in execution order
+     */
+    public static List<String> tcxAhead(int interfaceIndex, TcDirection direction, int id) {
+        List<String> ahead = new ArrayList<>();
+        for (int other : tcxPrograms(interfaceIndex, direction)) {
+            if (other == id) {
+                return ahead;
+            }
+            ahead.add(other + " (" + programName(other) + ")");
+        }
+        return List.of();
+    }
+
+    private static int[] tcxPrograms(int interfaceIndex, TcDirection direction) {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment ids = arena.allocate(JAVA_INT, MAX_PROGRAMS);
+            MemorySegment count = arena.allocateFrom(JAVA_INT, MAX_PROGRAMS);
+            int result = QUERY.call(interfaceIndex, tcxType(direction), 0, MemorySegment.NULL, ids, count);
+            // ENOSPC means that there are more programs; the kernel still returns those that fit.
+            return result < 0 && result != -Errno.ENOSPC
+                    ? new int[0]
+                    : ids.asSlice(0, 4L * Math.min(MAX_PROGRAMS, count.get(JAVA_INT, 0)))
+                            .toArray(JAVA_INT);
+        }
+    }
+
+    /** Returns the name of the program with this id, or "gone" if the program has just been unloaded. */
+    private static String programName(int program) {
+        try (BpfProgram opened = BpfProgram.ofId(program)) {
+            return opened.info().name();
+        } catch (KernelException gone) {
+            return "gone";
         }
     }
 }

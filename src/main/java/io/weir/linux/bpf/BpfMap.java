@@ -7,6 +7,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import io.weir.linux.Descriptor;
 import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
+import io.weir.linux.Libbpf;
 import io.weir.linux.Libc;
 import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
@@ -62,8 +63,7 @@ public final class BpfMap implements AutoCloseable {
     /** Creates an inner array for a map of maps. Its number of entries may differ from the inner map's declaration. */
     public static BpfMap innerArray(String name, int valueSize, int entries) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = arena.allocate(32, 8); // the beginning of struct bpf_map_create_opts
-            options.set(JAVA_LONG, 0, options.byteSize());
+            MemorySegment options = Libbpf.options(arena, 32); // the beginning of struct bpf_map_create_opts
             options.set(JAVA_INT, 28, INNER_FLAGS);
             return new BpfMap(CREATE.check(
                     "creating map " + name,
@@ -248,8 +248,7 @@ public final class BpfMap implements AutoCloseable {
     /** Writes {@code count} entries in one batch. {@code keys} and {@code values} are packed arrays. */
     public void updateAll(MemorySegment keys, MemorySegment values, int count) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = arena.allocate(24, 8); // struct bpf_map_batch_opts
-            options.set(JAVA_LONG, 0, 24);
+            MemorySegment options = Libbpf.options(arena, 24); // struct bpf_map_batch_opts
             int result = UPDATE_BATCH.call(descriptor(), keys, values, arena.allocateFrom(JAVA_INT, count), options);
             if (MapSlices.isUnsupported(result)) {
                 for (int i = 0; i < count; i++) {

@@ -50,8 +50,7 @@ public final class BpfObject implements AutoCloseable {
         this.name = name;
         this.log = Libc.allocate(LOG_BYTES, arena);
         log.set(java.lang.foreign.ValueLayout.JAVA_BYTE, 0, (byte) 0);
-        MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
-        options.set(JAVA_LONG, 0, OPTIONS_BYTES);
+        MemorySegment options = Libbpf.options(arena, OPTIONS_BYTES);
         options.set(ADDRESS, OBJECT_NAME, arena.allocateFrom(name));
         options.set(ADDRESS, LOG_BUFFER, log);
         options.set(JAVA_LONG, LOG_SIZE, LOG_BYTES);

@@ -2,9 +2,9 @@ package io.weir.linux.bpf;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.weir.linux.Descriptor;
+import io.weir.linux.Libbpf;
 import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -55,8 +55,7 @@ public final class BpfProgram implements AutoCloseable {
      */
     public int run() {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
-            options.set(JAVA_LONG, 0, OPTIONS_BYTES);
+            MemorySegment options = Libbpf.options(arena, OPTIONS_BYTES);
             options.set(ADDRESS, DATA_IN, arena.allocate(PACKET_BYTES, 8));
             options.set(JAVA_INT, DATA_SIZE_IN, PACKET_BYTES);
             RUN.check("running a program", descriptor(), options);

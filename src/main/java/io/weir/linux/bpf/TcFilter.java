@@ -2,9 +2,9 @@ package io.weir.linux.bpf;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import io.weir.linux.Errno;
+import io.weir.linux.Libbpf;
 import io.weir.linux.NativeFunction;
 import io.weir.linux.net.NetlinkSocket;
 import java.lang.foreign.Arena;
@@ -132,8 +132,7 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     }
 
     private MemorySegment options(Arena arena) {
-        MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
-        options.set(JAVA_LONG, 0, OPTIONS_BYTES);
+        MemorySegment options = Libbpf.options(arena, OPTIONS_BYTES);
         options.set(JAVA_INT, HANDLE, handle);
         options.set(JAVA_INT, PRIORITY, priority);
         return options;
@@ -144,8 +143,7 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
     }
 
     private static MemorySegment hook(Arena arena, int interfaceIndex, int point) {
-        MemorySegment hook = arena.allocate(HOOK_BYTES, 8);
-        hook.set(JAVA_LONG, 0, HOOK_BYTES);
+        MemorySegment hook = Libbpf.options(arena, HOOK_BYTES);
         hook.set(JAVA_INT, HOOK_INTERFACE, interfaceIndex);
         hook.set(JAVA_INT, HOOK_POINT, point);
         return hook;

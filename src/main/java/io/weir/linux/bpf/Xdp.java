@@ -3,8 +3,8 @@ package io.weir.linux.bpf;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.weir.linux.Libbpf;
 import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -53,8 +53,7 @@ public final class Xdp {
     /** Returns the XDP program that is attached to an interface, even if another process attached it. */
     public static Optional<Attached> query(int interfaceIndex) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
-            options.set(JAVA_LONG, 0, OPTIONS_BYTES);
+            MemorySegment options = Libbpf.options(arena, OPTIONS_BYTES);
             QUERY.check("querying XDP on interface " + interfaceIndex, interfaceIndex, 0, options);
             int mode = options.get(JAVA_BYTE, ATTACH_MODE);
             return switch (mode) {
