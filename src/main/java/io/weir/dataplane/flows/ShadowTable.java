@@ -24,7 +24,8 @@ import java.util.function.Predicate;
 
 /**
  * The flows that are replicated from peers (shadows). They are stored in the kernel's flow table, not on the Java heap.
- * They are changed by commands to a BPF program, because packets change the same table concurrently. They stay in the kernel for the next process, and the data path takes them over even while no process runs.
+ * They are changed by commands to a BPF program, because packets change the same table concurrently. They stay in
+ * the kernel for the next process, and the data path takes them over even while no process runs.
  *
  * <p>Any thread may read the counts. The other methods are not thread-safe.
  */
