@@ -26,17 +26,20 @@ static __always_inline bool has_datagram_record(struct flow_entry *entry, const 
 	       elapsed(entry->flow.seen, jiffies()) < settings->hz / RENEWALS_A_SECOND;
 }
 
-/* Returns the index of a datagram's target, or -1 if the slow path must decide. */
-static __always_inline int select_datagram_target(struct scratch *scratch, const struct service *service,
-						  const struct settings *settings)
+/*
+ * Returns the index of a datagram's target, or -1 if the slow path must decide. Sets *turn to the counter that has
+ * chosen the target, if there is one.
+ */
+static __always_inline int select_datagram_target(struct packet *packet, const struct service *service,
+						  const struct settings *settings, __u64 **turn)
 {
-	const struct packet *packet = &scratch->packet;
-	struct choice *choice = &scratch->choice;
+	struct choice choice;
 
-	if ((service->flags & SERVICE_ACCESS && is_denied(&scratch->packet, (struct service *)service)) ||
-	    select_slot(packet, service, settings, choice))
+	if ((service->flags & SERVICE_ACCESS && is_denied(packet, (struct service *)service)) ||
+	    select_slot(packet, service, settings, &choice))
 		return -1;
-	return datagram_target(packet, service, choice);
+	*turn = datagram_counter(packet, service, &choice);
+	return datagram_target(packet, service, &choice, *turn);
 }
 
 static __always_inline void entry_from_datagram(struct flow_entry *entry, const struct packet *packet)
@@ -66,7 +69,8 @@ static __always_inline void prefetch_datagram_record(struct flow_entry *entry, c
 static __always_inline int send_datagram(hook_context *context, struct scratch *scratch, const struct service *service,
 					 const struct settings *settings)
 {
-	const int index = select_datagram_target(scratch, service, settings);
+	__u64 *turn = NULL;
+	const int index = select_datagram_target(&scratch->packet, service, settings, &turn);
 	const struct target *target = target_at(index);
 	const struct packet *packet = &scratch->packet;
 	struct flow_entry *entry = &scratch->entry;
@@ -87,8 +91,9 @@ static __always_inline int send_datagram(hook_context *context, struct scratch *
 	if (packet->bytes + tunnel_overhead(tunnel_of(&entry->flow)) > counters->hop.mtu ||
 	    (!mode_keeps_addresses(entry->flow.mode) && !has_datagram_record(entry, settings)))
 		return SLOW_PATH;
-	if (scratch->choice.has_turn)
-		pool_commit(&scratch->packet, (struct service *)service, &scratch->choice, index);
+	/* An atomic addition would be slower. If two CPUs race, one target gets both datagrams in either case. */
+	if (turn)
+		++*turn;
 	if (mode_keeps_addresses(entry->flow.mode))
 		return send_unchanged(context, packet, entry, counters);
 	return send_request(context, packet, entry, counters);

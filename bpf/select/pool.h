@@ -101,6 +101,13 @@ static __always_inline int least_loaded(const struct choice *choice, __u32 prefe
 	return search.weight ? search.target : -1;
 }
 
+/* Returns the counter that chooses a datagram's target, or NULL if a hash chooses it; see datagram_target(). */
+static __always_inline __u64 *datagram_counter(const struct packet *packet, const struct service *service,
+					       const struct choice *choice)
+{
+	return !choice->is_by_client && !is_fragment(packet) ? round_robin_counter(packet, service, choice) : NULL;
+}
+
 /*
  * Returns the target of a datagram for a :per-datagram listener, or -1. A socket's datagrams all have the same hash, so
  * the round robin counter decides: directly for round robin, and scattered over the table for the other algorithms. A
@@ -109,10 +116,8 @@ static __always_inline int least_loaded(const struct choice *choice, __u32 prefe
  * IP identification.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
-					   struct choice *choice)
+					   struct choice *choice, const __u64 *turn)
 {
-	const __u64 *turn =
-		!choice->is_by_client && !is_fragment(packet) ? round_robin_counter(packet, service, choice) : NULL;
 	const __u64 number = turn ? READ_ONCE(*turn) : hash_mix(choice->slot, packet->identification);
 
 	choice->has_turn = turn != NULL;
@@ -146,7 +151,7 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 		return is_target_full(index, settings) ? -REASON_TARGET_FULL : index;
 
 	if (service->flags & SERVICE_PER_DATAGRAM) {
-		index = datagram_target(packet, service, choice);
+		index = datagram_target(packet, service, choice, datagram_counter(packet, service, choice));
 		return index < 0 ? -REASON_NO_TARGET : index;
 	}
 	turn = service->flags & SERVICE_ROUND_ROBIN && !choice->is_by_client ?
