@@ -107,6 +107,28 @@ __noinline bool find_translated_reply(hook_context *context, struct scratch *scr
 	return true;
 }
 
+/*
+ * Whether a peer has already translated this request for a server on this host, and has given it one of this host's
+ * addresses as its source. That happens if the flow began here and its client's packets now reach the peer. The kernel
+ * accepts an IPv4 packet with a local source address only on the loopback interface.
+ */
+__noinline bool is_translated_request(struct scratch *scratch)
+{
+	const struct settings *settings = settings_find();
+	struct packet *packet;
+
+	if (!scratch || !settings)
+		return false;
+	packet = &scratch->packet;
+	if (packet->interface == LOOPBACK_INTERFACE || packet->family != FAMILY_V4)
+		return false;
+	scratch->quote.key = (struct flow_key){ .protocol = packet->key.protocol };
+	key_reverse(&scratch->quote.key, &packet->key);
+	return may_be_for_source(settings, &scratch->quote.key) && from_target_port(&scratch->quote.key) &&
+	       is_from_own_address(packet) && quote_find_flow(scratch, DIRECTION_REPLY) &&
+	       scratch->rewrite.mode & MODE_FULL_NAT && is_own_address(FAMILY_V4, packet->key.destination);
+}
+
 static __always_inline int hook_divert(hook_context *context, struct scratch *scratch, enum step step, bool egress)
 {
 	if (step == STEP_HAND_OVER)
@@ -127,6 +149,10 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	} else if (!egress && step == STEP_REFUSE && scratch->reason == REASON_NOT_SERVICE &&
 		   find_translated_reply(context, scratch)) {
 		step = hook_translate(context, scratch);
+	} else if (!egress && step == STEP_REFUSE && scratch->reason == REASON_NOT_SERVICE &&
+		   is_translated_request(scratch)) {
+		count_reason(REASON_LOCAL_TARGET);
+		return send_to_loopback(context);
 	}
 	if (step == STEP_SEND)
 		return hook_send(context, scratch);
@@ -170,7 +196,7 @@ int weir_ingress(struct __sk_buff *context)
 {
 	struct scratch *scratch = scratch_find();
 
-	/* Packets that deliver_locally() has sent to the loopback interface are already translated. */
+	/* Packets that send_to_loopback() has sent to the loopback interface are already translated. */
 	if (!scratch || (context->ifindex == LOOPBACK_INTERFACE && is_sent(context)))
 		return TC_ACT_UNSPEC;
 	if (is_being_split(context) && !cut_next_fragment(context))

@@ -95,17 +95,20 @@ static __always_inline bool needs_loopback(hook_context *context, struct packet 
 	       is_local_source(context, packet, rewrite);
 }
 
-static __always_inline int deliver_locally(hook_context *context, struct packet *packet, struct rewrite *rewrite)
+static __always_inline int send_to_loopback(hook_context *context)
 {
 	const __u8 loopback_mac[ETH_ALEN] = {};
 
-	if (!needs_loopback(context, packet, rewrite))
-		return TC_ACT_UNSPEC;
 	mark_sent(context);
 	/* Set the destination MAC to zeros, because the loopback interface drops frames for any other MAC. */
 	if (bpf_skb_store_bytes(context, offsetof(struct ethhdr, h_dest), loopback_mac, sizeof(loopback_mac), 0))
 		return drop(REASON_REWRITE_FAILED);
 	return bpf_redirect(LOOPBACK_INTERFACE, BPF_F_INGRESS);
+}
+
+static __always_inline int deliver_locally(hook_context *context, struct packet *packet, struct rewrite *rewrite)
+{
+	return needs_loopback(context, packet, rewrite) ? send_to_loopback(context) : TC_ACT_UNSPEC;
 }
 
 /*

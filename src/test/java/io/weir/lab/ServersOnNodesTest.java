@@ -39,7 +39,12 @@ class ServersOnNodesTest {
     private static final Service HAIRPIN = new Service(VIP, 82, 9082, ":hairpin true");
     private static final Service NAT = new Service(VIP, 83, 9083, ":mode :nat");
     private static final Service DIRECT = new Service(DIRECT_VIP, 84, 84, ":mode :dsr");
-    private static final List<Service> SERVICES = List.of(FULL_NAT, HAIRPIN, NAT, DIRECT);
+
+    /** Each node uses its own address as the source, as with BGP. After a move, a server gets packets from itself. */
+    private static final Service CROSS_FAMILY =
+            new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");
+
+    private static final List<Service> SERVICES = List.of(FULL_NAT, HAIRPIN, NAT, DIRECT, CROSS_FAMILY);
 
     /** A payload larger than the links' MTU, but smaller than the loopback interface's MTU. */
     private static final String LARGE = "x".repeat(20_000);
@@ -82,6 +87,7 @@ class ServersOnNodesTest {
         connect(neighbour, HAIRPIN);
         connect(client, NAT);
         connect(client, DIRECT);
+        connect(client, CROSS_FAMILY);
         Await.until("the backup has all connections as shadows", () -> {
             askAll("at first"); // keep sending: in DSR, a UDP flow is established only after 1 s of traffic
             return shadows(second) == open.size() || connections(second) > 0;
@@ -133,6 +139,7 @@ class ServersOnNodesTest {
         StringBuilder proxies = new StringBuilder();
         for (Service service : SERVICES) {
             for (int family : List.of(4, 6)) {
+                int targetFamily = !service.equals(CROSS_FAMILY) ? family : family == 4 ? 6 : 4;
                 proxies.append("""
                         {:name "p%d-%d" :listen {:interfaces ["eth0"] :address "%s" :port %1$d} %s
                          :algorithm :round-robin :default-target [{:ip "%s" :port %d} {:ip "%s" :port %6$d}]}
@@ -140,10 +147,10 @@ class ServersOnNodesTest {
                                 service.port(),
                                 family,
                                 service.vip().of(family),
-                                service.keys(),
-                                node.at().of(family),
+                                service.keys().replace("OWN", node.at().of(targetFamily)),
+                                node.at().of(targetFamily),
                                 service.targetPort(),
-                                peer.at().of(family)));
+                                peer.at().of(targetFamily)));
             }
         }
         return node.weir().begin("""
