@@ -1,6 +1,5 @@
 package io.weir.config;
 
-import io.weir.config.keys.CircuitBreakerKeys;
 import io.weir.config.keys.ControlKeys;
 import io.weir.config.keys.GroupKind;
 import io.weir.config.keys.HealthCheckKeys;
@@ -23,7 +22,7 @@ public final class ConfigSchemas {
             ListenKeys.STRUCTURE,
             TargetKeys.STRUCTURE,
             HealthCheckKeys.STRUCTURE,
-            CircuitBreakerKeys.STRUCTURE,
+            ControlKeys.CIRCUIT_BREAKER,
             RouteKeys.SOURCE_ROUTE,
             RouteKeys.SNI_ROUTE,
             ControlKeys.RATE_LIMITS,

@@ -1,6 +1,5 @@
 package io.weir.config;
 
-import io.weir.config.keys.CircuitBreakerKeys;
 import io.weir.config.keys.ClusterKeys;
 import io.weir.config.keys.ControlKeys;
 import io.weir.config.keys.HealthCheckKeys;
@@ -33,7 +32,7 @@ public final class KeyTable {
         tables.put("SNI-ROUTE", RouteKeys.SNI_ROUTE);
         tables.put("TARGET", TargetKeys.STRUCTURE);
         tables.put("HEALTH-CHECK", HealthCheckKeys.STRUCTURE);
-        tables.put("CIRCUIT-BREAKER", CircuitBreakerKeys.STRUCTURE);
+        tables.put("CIRCUIT-BREAKER", ControlKeys.CIRCUIT_BREAKER);
         tables.put("SETTINGS", SettingsKeys.STRUCTURE);
         tables.put("RATE", ControlKeys.RATE);
         tables.put("CLUSTER", ClusterKeys.STRUCTURE);

@@ -9,6 +9,7 @@ import io.weir.admin.views.ClusterViews.ClusterView;
 import io.weir.api.Cluster;
 import io.weir.api.ClusterNode;
 import io.weir.api.SyncResult;
+import io.weir.model.BgpStatus;
 import io.weir.model.ControlPlane;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
@@ -21,12 +22,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
+/** Routes for the cluster, and for putting this node into standby and back into service. */
 record ClusterRoutes(ManagedNode node, Cluster cluster) {
 
     private static final List<String> FACTS =
             List.of("healthy", "unhealthy", "unchecked", "circuit-open", "circuit-closed", "drained", "undrained");
 
+    /** @param standby whether the node is out of service, which means that it holds no VIP */
+    record StandbyView(boolean standby) {}
+
     List<Route> routes() {
+        ManagedNode.Standby standby = node.standby();
         return List.of(
                 Route.get("cluster/status", "Get the cluster status")
                         .returns(ClusterView.class, _ -> ClusterViews.status(cluster)),
@@ -44,7 +50,24 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
                         .by(request -> RouteResponse.ok(done(cluster.synchronise(), dead()))),
                 Route.post("cluster/broadcast", "Set a target's state on all nodes, overriding their checks")
                         .takes(Shape.config("FactRequest"))
-                        .by(this::broadcast));
+                        .by(this::broadcast),
+                Route.get("standby", "Whether the node is in standby")
+                        .returns(StandbyView.class, _ -> new StandbyView(standby.isOn())),
+                Route.post(
+                                "standby",
+                                "Hand the VIPs over and stay in standby, even after a reboot; 409 if no node can take over")
+                        .query("force", "hand over even if no other node can take over the connections", boolean.class)
+                        .by(request -> RouteResponse.ok(standby.begin(request.flag("force"))
+                                .map(why -> new RouteResponse.Done(
+                                        false, "this node is in standby, but " + why + rebootWarning()))
+                                .orElse(new RouteResponse.Done(
+                                        true,
+                                        "this node is in standby, and the VIPs have left it" + fullNatWarning()
+                                                + rebootWarning())))),
+                Route.delete("standby", "Leave standby").by(request -> {
+                    standby.end();
+                    return RouteResponse.done("this node returns to service as soon as it is ready");
+                }));
     }
 
     private RouteResponse forget(Request request) {
@@ -127,5 +150,26 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
         if (!peers.isEmpty()) {
             parts.add(what + peers.stream().map(cluster::nameOf).sorted().collect(Collectors.joining(", ")));
         }
+    }
+
+    /**
+     * Returns a warning if the node uses BGP and a source address outside the source networks. Replies to that address
+     * reach only this node. So its connections still depend on this node after a peer has taken over the VIPs.
+     */
+    private String fullNatWarning() {
+        BgpStatus bgp = node.bgp().get();
+        boolean areAllRouted = node.sources().get().stream()
+                .flatMap(use -> use.address().stream())
+                .allMatch(address -> bgp.sources().stream()
+                        .anyMatch(source -> source.prefix().contains(address)));
+        return bgp.vips().isEmpty() || areAllRouted
+                ? ""
+                : "; but connections in full NAT that began here get their replies through this host, and end if it goes down";
+    }
+
+    private String rebootWarning() {
+        return node.standby().endsWithReboot()
+                ? "; the standby ends with the next reboot, because the state directory cannot be written"
+                : "";
     }
 }

@@ -41,7 +41,6 @@ public record RouteTable(List<Route> routes) {
                         new TrafficRoutes(node).routes(),
                         new BalanceRoutes(node).routes(),
                         new ClusterRoutes(node, node.cluster()).routes(),
-                        new StandbyRoutes(node).routes(),
                         events.routes())
                 .flatMap(List::stream)
                 .map(route -> route.access() == Route.Access.WRITE ? authored(route) : route)

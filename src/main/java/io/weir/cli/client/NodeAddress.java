@@ -12,16 +12,21 @@ import io.weir.model.KeyFile;
 import io.weir.model.NodeLocation;
 import io.weir.model.PortRange;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.security.cert.CertificateException;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
 
 /**
  * The address of a node's admin API, with the credentials for it.
@@ -166,6 +171,52 @@ public record NodeAddress(
         String key = KeyFile.text(text);
         refuseIf(!key.matches("[\\x21-\\x7e]+"), what + " holds no key: a key is one line without blanks");
         return key;
+    }
+
+    /** A TCP handshake timeout. Java's own exception does not distinguish it from a read timeout. */
+    static final class ConnectTimeoutException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        ConnectTimeoutException(SocketTimeoutException cause) {
+            super(cause);
+        }
+    }
+
+    /** Explains why a request did not reach the node. */
+    CommandFailure unreachable(IOException failed) {
+        return new CommandFailure(ExitCode.UNREACHABLE, "cannot reach the node at " + url + ": " + why(failed), failed);
+    }
+
+    private String why(IOException failed) {
+        return switch (failed) {
+            case ConnectTimeoutException _ ->
+                "no response within " + NodeClient.CONNECT_TIMEOUT.toSeconds() + " s; is the host up?";
+            case SocketTimeoutException _ ->
+                "it accepted the connection, but did not respond within " + NodeClient.RESPONSE_TIMEOUT.toSeconds()
+                        + " s";
+            case UnknownHostException _ -> "its host name does not resolve";
+            case ConnectException _ ->
+                "connection refused; is a node running there with :admin-api {:enabled true}? --url or -c select another node";
+            case SSLException refused
+            when refused.getCause() instanceof CertificateException ->
+                "its certificate is not trusted (" + innermost(refused).getMessage() + "); "
+                        + (isForAnotherName(refused)
+                                ? "it must have " + url.getHost() + " as a subjectAltName"
+                                : "pass its CA certificate with --ca-file");
+            case SSLException _ ->
+                "the TLS handshake failed (" + failed.getMessage() + "); an admin API without :tls needs http://";
+            default -> failed.getMessage() + "; check that this is an admin API, and use https:// if it has :tls";
+        };
+    }
+
+    private static Throwable innermost(Throwable failed) {
+        return failed.getCause() == null ? failed : innermost(failed.getCause());
+    }
+
+    /** Whether the certificate is for another host name. Java has no exception type for this, only a message. */
+    private static boolean isForAnotherName(SSLException refused) {
+        String why = String.valueOf(refused.getMessage());
+        return why.contains("subject alternative") || why.contains("No name matching");
     }
 
     @Override

@@ -192,7 +192,7 @@ public final class NodeClient {
                 http.disconnect();
             }
         } catch (IOException failed) {
-            throw Unreachable.failure(address, failed);
+            throw address.unreachable(failed);
         }
     }
 
@@ -281,7 +281,7 @@ public final class NodeClient {
                 return new Response(status, received.toByteArray());
             }
         } catch (IOException failed) {
-            throw Unreachable.failure(address, failed);
+            throw address.unreachable(failed);
         }
     }
 
@@ -290,7 +290,7 @@ public final class NodeClient {
             http.connect();
             return http;
         } catch (SocketTimeoutException timedOut) {
-            throw new Unreachable.ConnectTimeoutException(timedOut);
+            throw new NodeAddress.ConnectTimeoutException(timedOut);
         }
     }
 

@@ -8,14 +8,18 @@ import io.weir.admin.routes.RevisionRoutes.InvitationView;
 import io.weir.admin.views.ClusterViews.ClusterNodeView;
 import io.weir.admin.views.ClusterViews.ClusterView;
 import io.weir.admin.views.ClusterViews.FlowsView;
+import io.weir.cli.ControlCharacters;
 import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
 import io.weir.cli.client.NodeClient;
-import io.weir.cli.render.DifferencesPage;
 import io.weir.cli.render.Table;
 import io.weir.cli.render.TextFormat;
+import io.weir.model.Change;
+import io.weir.model.Plural;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -75,7 +79,8 @@ final class ClusterCommand extends NodeCommand {
         show(node.get("cluster/status"), ClusterView.class, cluster -> {
             print(cluster);
             node.find("cluster/diff")
-                    .ifPresent(diff -> differences(diff).summary().forEach(out()::println));
+                    .ifPresent(diff -> summary(ViewReader.read(diff, DifferencesView.class))
+                            .forEach(out()::println));
         });
         return ExitCode.DONE;
     }
@@ -143,13 +148,41 @@ final class ClusterCommand extends NodeCommand {
 
     private int diff(NodeClient node) {
         JsonNode response = node.get("cluster/diff");
-        DifferencesPage page = differences(response);
-        show(response, () -> page.print(out()));
-        return page.summary().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
+        DifferencesView view = ViewReader.read(response, DifferencesView.class);
+        show(response, () -> print(view));
+        return differences(view).isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
-    private static DifferencesPage differences(JsonNode response) {
-        return new DifferencesPage(ViewReader.read(response, DifferencesView.class));
+    /** One line for each peer or file that differs. */
+    private static List<String> summary(DifferencesView view) {
+        return differences(view).keySet().stream()
+                .map(other -> other + " differs from what this node serves: 'weir cluster diff' says where")
+                .toList();
+    }
+
+    /** Shows how a node's configuration differs from those of its peers and from its own file. */
+    private void print(DifferencesView view) {
+        differences(view).forEach((other, changes) -> {
+            out().println("this node -> " + other + ":");
+            changes.forEach(change -> out().println("  " + ControlCharacters.replaceInLines(change.detailedLine())));
+        });
+        view.unknown()
+                .forEach(peer -> out().println(
+                                peer + " did not report its configuration: it is busy, or runs an earlier version"));
+        if (differences(view).isEmpty()) {
+            int peers = view.peers().size();
+            out().println(
+                            peers == 0
+                                    ? "no peer was compared, because none responds; this node's configuration matches its file or revision"
+                                    : "no difference; compared with " + Plural.of(peers, "peer"));
+        }
+    }
+
+    private static Map<String, List<Change>> differences(DifferencesView view) {
+        Map<String, List<Change>> all = new LinkedHashMap<>(view.peers());
+        all.put("its own file", view.unsaved());
+        all.values().removeIf(List::isEmpty);
+        return all;
     }
 
     private int invite(NodeClient node) {

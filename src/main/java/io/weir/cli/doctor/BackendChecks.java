@@ -5,25 +5,43 @@ import static io.weir.node.host.Finding.problem;
 import static io.weir.node.host.Finding.warning;
 
 import io.weir.config.setup.Network;
+import io.weir.linux.net.PacketTap;
 import io.weir.linux.net.RoutingTable;
 import io.weir.model.Desired;
+import io.weir.model.IpAddress;
 import io.weir.model.Mode;
 import io.weir.model.ProxyOption;
 import io.weir.node.host.Finding;
 import io.weir.node.host.Reachability;
+import java.io.UncheckedIOException;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Function;
 
 /** Checks that backends are reachable, and that their replies return through this host. */
 public final class BackendChecks {
 
     /** The maximum number of backends to test. Each needs a thread. */
     private static final int MAX_BACKENDS = 64;
+
+    private static final int ARP = 0x0806;
+    private static final int ARP_REQUEST = 1;
+    private static final int SENDER_MAC = 8;
+    private static final int SENDER_ADDRESS = 14;
+    private static final Duration ARP_TIMEOUT = Duration.ofMillis(200);
 
     private final Desired desired;
     private final Network network;
@@ -58,12 +76,6 @@ public final class BackendChecks {
                         .toList());
     }
 
-    /** Finds backends that answer ARP for a VIP. Needs CAP_NET_RAW. */
-    public List<Finding> arpForVips() {
-        return ArpChecks.examine(
-                Backend.of(desired).stream().limit(MAX_BACKENDS).toList(), network);
-    }
-
     private Optional<Finding> test(Backend backend) {
         try (RoutingTable routes = new RoutingTable()) {
             if (network.interfaceTo(backend.endpoint()).isEmpty()
@@ -82,5 +94,69 @@ public final class BackendChecks {
         }
         reached.add(backend);
         return connects ? Optional.of(good(backend + " answers")) : Optional.empty();
+    }
+
+    /**
+     * Reports each backend of direct server return whose MAC address also answers ARP for the VIP. Such answers make
+     * clients bypass Weir. Needs CAP_NET_RAW.
+     */
+    public List<Finding> arpForVips() {
+        Map<List<Object>, Set<Long>> known = new HashMap<>();
+        List<Finding> findings = new ArrayList<>();
+        for (Backend backend : Backend.of(desired).stream().limit(MAX_BACKENDS).toList()) {
+            Optional<IpAddress> vip = backend.proxy()
+                    .listen()
+                    .address()
+                    .filter(address -> address.family() == IpAddress.Family.V4
+                            && backend.endpoint().address().family() == IpAddress.Family.V4
+                            && backend.proxy().directReturn().isPresent());
+            Optional<String> link = network.interfaceTo(backend.endpoint());
+            if (vip.isEmpty() || link.isEmpty()) {
+                continue;
+            }
+            Function<IpAddress, Set<Long>> owners =
+                    address -> known.computeIfAbsent(List.of(link.get(), address), _ -> probe(link.get(), address));
+            if (!owners.apply(vip.get()).isEmpty()
+                    && !Collections.disjoint(
+                            owners.apply(vip.get()),
+                            owners.apply(backend.endpoint().address()))) {
+                findings.add(problem(backend + " answers ARP for the VIP " + vip.get()
+                        + ", so clients may bypass the load balancer: set net.ipv4.conf.all.arp_ignore=1 there, as 'weir backend "
+                        + backend.proxy().name() + "' does"));
+            }
+        }
+        return findings;
+    }
+
+    /**
+     * Returns the MAC addresses of other hosts that claim an address. Sends an ARP probe, which has no sender address
+     * and so changes no ARP cache (RFC 5227).
+     */
+    private static Set<Long> probe(String link, IpAddress address) {
+        Set<Long> macs = new HashSet<>();
+        try (PacketTap tap =
+                new PacketTap(SENDER_ADDRESS, ByteBuffer.wrap(address.bytes()).getInt())) {
+            NetworkInterface nic = NetworkInterface.getByName(link);
+            if (nic == null || nic.getHardwareAddress() == null) {
+                return macs;
+            }
+            ByteBuffer request = ByteBuffer.allocate(28)
+                    .putInt(0x0001_0800)
+                    .putShort((short) 0x0604)
+                    .putShort((short) ARP_REQUEST);
+            tap.broadcast(
+                    nic.getIndex(),
+                    ARP,
+                    request.put(nic.getHardwareAddress())
+                            .put(24, address.bytes())
+                            .array());
+            for (long end = System.nanoTime() + ARP_TIMEOUT.toNanos(); end - System.nanoTime() > 0; ) {
+                tap.next(Duration.ofNanos(end - System.nanoTime()))
+                        .ifPresent(answer -> macs.add(answer.head().getLong(SENDER_MAC) >>> 16));
+            }
+            return macs;
+        } catch (SocketException failed) {
+            throw new UncheckedIOException(failed);
+        }
     }
 }

@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.keys;
 
+import io.weir.config.edn.Edn;
+import io.weir.config.edn.Excerpt;
+import io.weir.config.schema.JsonSchema;
 import io.weir.config.schema.Kind;
+import io.weir.config.schema.Reader;
+import io.weir.config.schema.Value;
+import io.weir.model.DisjointPorts;
+import io.weir.model.PortRange;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Shared value types. They are in their own class to avoid static initialization cycles between the key classes. */
@@ -15,10 +23,60 @@ final class CommonKinds {
     static final Kind<String> NAME = Kind.text(Proxy.NAME_PATTERN, NAMES);
     static final Kind<Duration> TIMEOUT = Kind.seconds(1, ProxyOption.MAX_TIMEOUT_SECONDS);
 
+    static final String RANGES_HINT = "write a vector of ports and ranges such as [443 \"10000-10100\"]";
+
+    private static final Kind<Integer> PORT = Kind.port();
+
+    /** Parses a single port, which is a number, or a range, which is a string such as "10000-10100". */
+    static final Kind<PortRange> PORT_RANGE = Kind.of(CommonKinds::range, CommonKinds::write, () -> {
+        Map<String, Object> text = JsonSchema.type("string", "pattern", "^[0-9]+-[0-9]+$");
+        return Map.of("oneOf", List.of(PORT.schema(), text));
+    });
+
+    /** Parses a vector of ports and port ranges that do not overlap. */
+    static final Kind<List<PortRange>> PORT_RANGES = Kind.atLeastOne(disjointRanges(), RANGES_HINT);
+
     private CommonKinds() {}
 
     /** Wraps a list in an Optional that is empty for an empty list, so that the key is omitted from the output. */
     static <T> Optional<List<T>> some(List<T> list) {
         return Optional.of(list).filter(all -> !all.isEmpty());
+    }
+
+    private static Optional<PortRange> range(Value value) {
+        if (!(value.edn() instanceof Edn.Text(String text, int _)) || !isRange(value)) {
+            return PORT.read(value).map(PortRange::of);
+        }
+        try {
+            return Optional.of(PortRange.parse(text));
+        } catch (IllegalArgumentException refused) {
+            return value.refuse(Excerpt.of(refused));
+        }
+    }
+
+    /** Whether the value looks like a range rather than a single port. */
+    static boolean isRange(Value value) {
+        return value.edn() instanceof Edn.Text(String text, int _) && text.matches("[0-9\\s]+-[0-9\\s]+");
+    }
+
+    private static Object write(PortRange range) {
+        return range.isOnePort() ? range.first() : range.toString();
+    }
+
+    private static Kind<List<PortRange>> disjointRanges() {
+        Reader<List<PortRange>> reader = value -> {
+            DisjointPorts<PortRange> seen = new DisjointPorts<>();
+            return Kind.vectorOf(PORT_RANGE.checked((item, found) -> apart(item, found, seen)), RANGES_HINT)
+                    .read(value);
+        };
+        Kind<List<PortRange>> any = Kind.vectorOf(PORT_RANGE, RANGES_HINT);
+        return Kind.of(reader, any::write, any::schema);
+    }
+
+    private static Optional<PortRange> apart(Value item, PortRange found, DisjointPorts<PortRange> seen) {
+        Optional<PortRange> other = seen.add(found, found);
+        return other.isPresent()
+                ? item.refuse(found + " has ports that " + other.get() + " has already; once is enough")
+                : Optional.of(found);
     }
 }

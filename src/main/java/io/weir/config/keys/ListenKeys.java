@@ -119,7 +119,7 @@ public final class ListenKeys {
     private static Optional<List<PortRange>> ports(Keys<Listen> keys) {
         Optional<PortRange> one = keys.key("port", "TCP and UDP port, or a range: `\"10000-10100\"`")
                 .maybe(
-                        PortKinds.RANGE,
+                        CommonKinds.PORT_RANGE,
                         "this or `:ports`",
                         listen -> listen.hasPorts()
                                 ? Optional.empty()
@@ -128,7 +128,7 @@ public final class ListenKeys {
                         "ports",
                         "ports and ranges: `[443 \"10000-10100\"]`; a target without a `:port` gets the same port")
                 .maybe(
-                        PortKinds.SEVERAL,
+                        CommonKinds.PORT_RANGES,
                         "this or `:port`",
                         listen -> listen.hasPorts() ? Optional.of(listen.ports()) : Optional.empty());
         if (keys.has("port") && keys.has("ports")) {

@@ -45,7 +45,7 @@ public final class ProxyKeys {
     private ProxyKeys(Settings settings) {
         healthDefaults = settings.control().health().defaults();
         targets = new Targets(healthDefaults, List.of());
-        circuitBreaker = CircuitBreakerKeys.STRUCTURE.over(
+        circuitBreaker = ControlKeys.CIRCUIT_BREAKER.over(
                 settings.control().circuitBreaker().orElse(CircuitBreaker.DEFAULT));
     }
 

@@ -135,7 +135,7 @@ public final class SettingsKeys {
                         .key("dns-cache-path", "file that keeps the last addresses of host names")
                         .maybe(Kind.path(), "none", ControlPlane::dnsCache),
                 keys.key("circuit-breaker", "CIRCUIT-BREAKER of proxies without one")
-                        .maybe(CircuitBreakerKeys.STRUCTURE, "as there", ControlPlane::circuitBreaker),
+                        .maybe(ControlKeys.CIRCUIT_BREAKER, "as there", ControlPlane::circuitBreaker),
                 keys.key("cluster", "the peers of this node").optional(ClusterKeys.STRUCTURE, ControlPlane::cluster),
                 keys.key(
                                 "vrrp-notify-fifo",

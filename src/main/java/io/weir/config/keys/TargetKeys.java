@@ -175,10 +175,10 @@ public final class TargetKeys {
 
     /** Reads a target's port. A range equal to the listener's range is accepted, and means the same as no port. */
     private static Optional<Integer> portOrSame(Value value, List<PortRange> listener) {
-        if (!PortKinds.isRange(value)) {
+        if (!CommonKinds.isRange(value)) {
             return PORT.read(value);
         }
-        return PortKinds.RANGE
+        return CommonKinds.PORT_RANGE
                 .read(value)
                 .flatMap(range -> List.of(range).equals(listener)
                         ? Optional.of(0)
