@@ -17,10 +17,8 @@ public final class CommandFailure extends RuntimeException {
     }
 
     public CommandFailure(int exitCode, String problem, Throwable cause) {
-        super(problem, cause);
-        this.exitCode = exitCode;
-        this.problems = List.of(problem);
-        this.ranked = problems;
+        this(exitCode, problem);
+        initCause(cause);
     }
 
     public CommandFailure(int exitCode, List<String> problems) {

@@ -31,6 +31,12 @@ public final class ConfigException extends RuntimeException {
         return new ConfigException(findings, fileName);
     }
 
+    static void throwIfAny(String fileName, List<ConfigFinding> findings) {
+        if (!findings.isEmpty()) {
+            throw of(fileName, findings);
+        }
+    }
+
     List<ConfigFinding> findings() {
         return findings;
     }

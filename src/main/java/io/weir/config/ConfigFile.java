@@ -158,9 +158,7 @@ public final class ConfigFile {
         Lines lines = new Lines(document);
         ConfigFindings findings = new ConfigFindings();
         Desired desired = decode(new Value(document, "", findings), lines);
-        if (!findings.errors().isEmpty()) {
-            throw ConfigException.of(fileName, findings.errors());
-        }
+        ConfigException.throwIfAny(fileName, findings.errors());
         return new ConfigFile(fileName, desired, lines, Optional.empty());
     }
 
@@ -277,9 +275,7 @@ public final class ConfigFile {
     public Desired runnable() {
         List<ConfigFinding> refusals = new ArrayList<>(RunConditions.violated(desired, lines));
         HeapNeed.shortage(desired, 0, Heap.LIMIT).ifPresent(why -> refusals.add(new ConfigFinding("", 0, why)));
-        if (!refusals.isEmpty()) {
-            throw ConfigException.of(name, refusals);
-        }
+        ConfigException.throwIfAny(name, refusals);
         return desired;
     }
 }

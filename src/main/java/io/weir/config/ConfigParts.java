@@ -97,9 +97,7 @@ public final class ConfigParts {
         ListenKeys.INTERFACES.read(new Value(new Edn.Vector(names, 0), "--interface", findings));
         Kind.port().read(new Value(new Edn.Whole(port, 0), "--port", findings));
         Optional<Endpoint> endpoint = endpoint(new Value(new Edn.Text(target, 0), "--target", findings));
-        if (!findings.errors().isEmpty()) {
-            throw ConfigException.of("", findings.errors());
-        }
+        ConfigException.throwIfAny("", findings.errors());
         Listen listen = new Listen(interfaces, port, Optional.empty(), Set.of(Protocol.values()));
         Group group = new Group(List.of(Target.of(endpoint.orElseThrow())));
         Proxy proxy = new Proxy("default", listen, group, List.of(), List.of(), false, Optional.empty());

@@ -20,10 +20,7 @@ public final class RunConditions {
      * @throws ConfigException if a setting is unsafe, or exceeds the capacity of the data path
      */
     public static Desired require(Desired desired) {
-        List<ConfigFinding> refusals = violated(desired, Lines.NONE);
-        if (!refusals.isEmpty()) {
-            throw ConfigException.of("", refusals);
-        }
+        ConfigException.throwIfAny("", violated(desired, Lines.NONE));
         return desired;
     }
 

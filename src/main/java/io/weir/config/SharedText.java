@@ -105,9 +105,7 @@ public final class SharedText {
                 .map(Path::toString)
                 .collect(Collectors.toSet());
         refuseForeignFiles(document, lists, supplied, findings);
-        if (!findings.errors().isEmpty()) {
-            throw ConfigException.of(name, findings.errors());
-        }
+        ConfigException.throwIfAny(name, findings.errors());
         ConfigFile file = PrefixFiles.from(
                 path -> content(path, stored, known), () -> ConfigFile.read(completed(document, own), name));
         Map<String, String> moved = ownChanges(own, file.desired().settings());

@@ -10,7 +10,6 @@ import io.weir.admin.routes.Route.Parameter;
 import io.weir.admin.routes.Shape;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -19,15 +18,12 @@ public final class OpenApi {
 
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
-    private final Schemas schemas;
+    private final Schemas schemas = new Schemas();
 
-    private OpenApi(Map<String, Object> configuration) {
-        schemas = new Schemas(configuration);
-    }
+    private OpenApi() {}
 
-    /** @param configuration the result of {@link io.weir.config.ConfigSchemas#all} */
-    public static ObjectNode of(List<Route> routes, Map<String, Object> configuration, String version) {
-        return new OpenApi(configuration).document(routes, version);
+    public static ObjectNode of(List<Route> routes, String version) {
+        return new OpenApi().document(routes, version);
     }
 
     private ObjectNode document(List<Route> routes, String version) {

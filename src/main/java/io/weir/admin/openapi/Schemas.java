@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.weir.admin.routes.Shape;
 import io.weir.admin.views.ApiJson;
 import io.weir.admin.views.Views.ConfigShape;
+import io.weir.config.ConfigSchemas;
 import io.weir.config.schema.JsonSchema;
 import java.io.IOException;
 import java.io.InputStream;
@@ -38,10 +39,9 @@ final class Schemas {
     private final Map<String, Object> components = new TreeMap<>();
     private final Map<String, Class<?>> views = new HashMap<>();
 
-    /** @param configuration the configuration's schemas by name, from {@link io.weir.config.ConfigSchemas#all} */
-    Schemas(Map<String, Object> configuration) {
+    Schemas() {
         requests().forEachEntry(written::put);
-        written.putAll(configuration);
+        written.putAll(ConfigSchemas.all());
     }
 
     private static JsonNode requests() {

@@ -20,7 +20,6 @@ import io.weir.admin.routes.RouteResponse;
 import io.weir.admin.routes.RouteTable;
 import io.weir.admin.routes.Shape;
 import io.weir.admin.views.ApiJson;
-import io.weir.config.ConfigSchemas;
 import io.weir.engine.Snapshot;
 import io.weir.model.AdminApi;
 import java.util.ArrayList;
@@ -110,7 +109,7 @@ public final class AdminServer implements AutoCloseable {
         RouteTable table = RouteTable.of(node, events);
         Route self = Route.get("openapi.json", "This document").answers(new Shape.Anything());
         List<Route> all = new ArrayList<>(table.routes());
-        all.add(self.by(_ -> RouteResponse.ok(OpenApi.of(all, ConfigSchemas.all(), node.version()))));
+        all.add(self.by(_ -> RouteResponse.ok(OpenApi.of(all, node.version()))));
         return new RouteTable(all);
     }
 

@@ -42,8 +42,7 @@ final class BackendCommand extends PrintingCommand {
     @Option(
             names = {"-c", "--config"},
             paramLabel = "FILE",
-            description =
-                    "The configuration file (or WEIR_CONFIG, which the package sets to /etc/weir/weir.edn; default: config.edn)")
+            description = RunOptions.CONFIG_HELP)
     private @Nullable Path given;
 
     @Option(

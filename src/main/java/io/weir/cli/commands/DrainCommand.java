@@ -35,6 +35,10 @@ import picocli.CommandLine.Parameters;
         })
 final class DrainCommand extends NodeCommand {
 
+    static final String TARGET =
+            "An address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080; an address or host name for all of its "
+                    + "ports; or a target's name";
+
     private static final long MAX_TIMEOUT_SECONDS = ControlPlane.Drains.MAX_TIMEOUT_MS / 1000;
 
     /** The polling interval of --wait. The node updates its connection counts at most ten times a second. */
@@ -43,11 +47,7 @@ final class DrainCommand extends NodeCommand {
     /** How long --wait keeps polling an unreachable node. The node may be restarting, and drains survive a restart. */
     private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(60);
 
-    @Parameters(
-            paramLabel = "TARGET",
-            description =
-                    "An address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080; an address or host name for all of its "
-                            + "ports; or a target's name")
+    @Parameters(paramLabel = "TARGET", description = TARGET)
     private String target = "";
 
     @Option(names = "--proxy", paramLabel = "NAME", description = "Drain only in this proxy (default: in all proxies)")

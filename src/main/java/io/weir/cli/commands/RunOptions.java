@@ -21,6 +21,8 @@ import picocli.CommandLine.Option;
 final class RunOptions {
 
     static final Path DEFAULT_CONFIG = Path.of("config.edn");
+    static final String CONFIG_HELP =
+            "The configuration file (or WEIR_CONFIG, which the package sets to /etc/weir/weir.edn; default: config.edn)";
     private static final int DEFAULT_PORT = 80;
     private static final String DEFAULT_TARGET = "127.0.0.1:8080";
 

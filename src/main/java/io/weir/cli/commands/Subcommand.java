@@ -6,6 +6,7 @@ import java.io.PrintWriter;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
@@ -20,6 +21,21 @@ abstract class Subcommand implements Callable<Integer> {
 
     @Mixin
     final CommonOptions common = new CommonOptions();
+
+    /** The options that {@code weir} itself has too. */
+    static final class CommonOptions {
+
+        @Option(
+                names = {"-v", "--verbose"},
+                description = "Show more detail, including stack traces")
+        boolean verbose;
+
+        @Option(
+                names = {"-h", "--help"},
+                usageHelp = true,
+                description = "Show this help")
+        private boolean help;
+    }
 
     final CommandServices services() {
         return parent.services;

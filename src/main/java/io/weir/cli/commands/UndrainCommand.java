@@ -12,11 +12,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "undrain", description = "Send new connections to a drained target again")
 final class UndrainCommand extends NodeCommand {
 
-    @Parameters(
-            paramLabel = "TARGET",
-            description =
-                    "An address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080; an address or host name for all of its "
-                            + "ports; or a target's name")
+    @Parameters(paramLabel = "TARGET", description = DrainCommand.TARGET)
     private String target = "";
 
     @Option(

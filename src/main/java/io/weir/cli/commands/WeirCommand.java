@@ -50,7 +50,7 @@ final class WeirCommand implements Callable<Integer> {
     private final RunOptions options = new RunOptions();
 
     @Mixin
-    private final CommonOptions common = new CommonOptions();
+    private final Subcommand.CommonOptions common = new Subcommand.CommonOptions();
 
     @Option(names = "--version", versionHelp = true, description = "Show the version")
     private boolean version;

@@ -67,25 +67,6 @@ public final class SetupFiles {
         this(etc, configuration, setup, Optional.of(keys), SetupHost.SERVICE_GROUP);
     }
 
-    /**
-     * Creates the files of a host on which Weir replaces another load balancer.
-     *
-     * @param fixedAddresses this host's static addresses. Using one as a VIP is risky: when the peer becomes VRRP
-     *     master, both hosts would have the address.
-     */
-    SetupFiles(
-            Path etc,
-            String configuration,
-            Optional<String> keepalived,
-            boolean hasPeer,
-            Optional<String> keys,
-            Dialect replaced,
-            List<IpAddress> fixedAddresses) {
-        this(etc, configuration, keepalived, hasPeer, keys, SetupHost.SERVICE_GROUP);
-        this.replacedProgram = Optional.of(replaced.program());
-        this.fixedAddresses = fixedAddresses;
-    }
-
     private SetupFiles(
             Path etc, String configuration, Optional<Setup> setup, Optional<String> keys, String serviceGroup) {
         this(
@@ -105,7 +86,7 @@ public final class SetupFiles {
         });
     }
 
-    private SetupFiles(
+    SetupFiles(
             Path etc,
             String configuration,
             Optional<String> keepalived,
@@ -120,6 +101,18 @@ public final class SetupFiles {
         boolean usesLocalKeyring = keys.isEmpty() && hasPeer;
         this.needsKey = keys.isPresent() || (usesLocalKeyring && !Files.exists(keyring));
         this.isKeyringDenied = usesLocalKeyring && isKeyringDenied(keyring, serviceGroup);
+    }
+
+    /**
+     * Records that Weir replaces another load balancer on this host.
+     *
+     * @param fixedAddresses this host's static addresses. Using one as a VIP is risky: when the peer becomes VRRP
+     *     master, both hosts would have the address.
+     */
+    SetupFiles replacing(Dialect replaced, List<IpAddress> fixedAddresses) {
+        this.replacedProgram = Optional.of(replaced.program());
+        this.fixedAddresses = fixedAddresses;
+        return this;
     }
 
     /** Whether the service's group cannot read the keyring, as happens when root copies it from another host. */

@@ -95,8 +95,8 @@ public final class Switchover {
 
     private SetupFiles files(
             String configuration, boolean hasPeer, Optional<String> keys, List<IpAddress> fixedAddresses) {
-        return new SetupFiles(
-                etc, configuration, vrrp.map(VrrpFile::text), hasPeer, keys, imported.dialect(), fixedAddresses);
+        return new SetupFiles(etc, configuration, vrrp.map(VrrpFile::text), hasPeer, keys, SetupHost.SERVICE_GROUP)
+                .replacing(imported.dialect(), fixedAddresses);
     }
 
     /** Lists both this host and its peer as cluster seeds, because the peer later gets a copy of this configuration. */

@@ -83,9 +83,7 @@ final class HaproxyCheck {
         keys.remove("port", String.valueOf(server.port));
         proxyHeader(server, options, keys);
         if (!options.getOrDefault("addr", server.host).equalsIgnoreCase(server.host)) {
-            remarks.breaks(
-                    line,
-                    "Weir checks the server's own address; to check another address, write a check of :type :command");
+            remarks.breaks(line, Remarks.OWN_ADDRESS);
         }
         long interval = HaproxyReader.millis(line, options.getOrDefault("inter", "2000"));
         keys.putAll(draft.timing(
@@ -247,9 +245,7 @@ final class HaproxyCheck {
                 case "ssl" -> withTls(keys);
                 case "comment", "alpn" -> i++;
                 case "default", "linger", "send-proxy" -> {}
-                default ->
-                    throw new Unsupported(
-                            "Weir's checks do not support '" + rule.word(i) + "'; write a check of :type :command");
+                default -> throw unsupportedOption(rule.word(i));
             }
         }
     }
@@ -261,11 +257,13 @@ final class HaproxyCheck {
                 case "uri" -> keys.put("path", path(rule.word(++i)));
                 case "hdr" -> headers.put(rule.word(++i), rule.word(++i));
                 case "ver", "comment" -> i++;
-                default ->
-                    throw new Unsupported(
-                            "Weir's checks do not support '" + rule.word(i) + "'; write a check of :type :command");
+                default -> throw unsupportedOption(rule.word(i));
             }
         }
+    }
+
+    private static Unsupported unsupportedOption(String word) {
+        return new Unsupported("Weir's checks do not support '" + word + "'; write a check of :type :command");
     }
 
     /** The match type and the pattern of an expect rule, without the options before them. */

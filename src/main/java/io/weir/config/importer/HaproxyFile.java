@@ -44,17 +44,12 @@ final class HaproxyFile {
             switch (section.keyword()) {
                 case "global" -> remarks.each(section.block, this::global);
                 case "defaults", "frontend", "backend", "listen" -> inherit(section, defaults);
-                case "resolvers" ->
-                    remarks.differs(
-                            section,
-                            "Weir queries the name servers in /etc/resolv.conf every 30 s; add these resolvers there if they differ");
+                case "resolvers" -> remarks.differs(section, Remarks.RESOLVERS);
                 case "peers" ->
                     remarks.differs(
                             section,
                             "Weir shares persistence entries in a cluster; create one with 'weir setup --from FILE --peer ADDRESS'");
-                case "mailers" ->
-                    remarks.differs(
-                            section, "Weir sends no mail; let :notify run a program, or use its alerts for Prometheus");
+                case "mailers" -> remarks.differs(section, Remarks.NO_MAIL);
                 case "program", "log-forward" ->
                     remarks.breaks(section, "Weir does not do this; run it as a service of its own");
                 default -> remarks.meaningless(section);
@@ -73,8 +68,7 @@ final class HaproxyFile {
                 section -> section(section).addService());
         services.stream()
                 .filter(section -> !read.containsKey(section))
-                .forEach(section ->
-                        remarks.differs(section, "it is left out, because nothing that was imported refers to it"));
+                .forEach(section -> remarks.differs(section, Remarks.UNUSED));
     }
 
     private void global(Directive directive) {

@@ -276,9 +276,7 @@ final class HaproxyPool {
             case "rdp-cookie" ->
                 throw new Unsupported(
                         "Weir does not read the RDP cookie; set :session-persistence {:timeout-sec 28800} to keep each client's address with its server");
-            case "hash" ->
-                throw new Unsupported(
-                        "Weir hashes only the client's address; set :session-persistence true if that is enough");
+            case "hash" -> throw new Unsupported(Remarks.ONLY_CLIENT_HASH);
             default -> throw line.refusal("'" + algorithm + "' is no algorithm");
         }
     }

@@ -23,9 +23,9 @@ final class HaproxyRules {
 
     private final Remarks remarks;
     private final HaproxyFile file;
-    private final HaproxyConditions conditions;
+    final HaproxyConditions conditions;
     private Optional<Directive> defaultBackend = Optional.empty();
-    private OptionalLong inspectDelay = OptionalLong.empty();
+    OptionalLong inspectDelay = OptionalLong.empty();
 
     HaproxyRules(Draft draft, HaproxyFile file) {
         this.remarks = draft.remarks;
@@ -148,13 +148,5 @@ final class HaproxyRules {
 
     Stream<Directive> backends() {
         return Stream.concat(backends.results().stream(), defaultBackend.stream());
-    }
-
-    MatchKeys matchKeys() {
-        return conditions.matchKeys;
-    }
-
-    OptionalLong inspectDelay() {
-        return inspectDelay;
     }
 }

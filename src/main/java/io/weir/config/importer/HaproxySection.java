@@ -110,9 +110,7 @@ final class HaproxySection {
             case "rate-limit" ->
                 throw new Unsupported(
                         "Weir limits the rate per client and per server, not per listener; set :rate-limits");
-            case "email-alert" ->
-                remarks.differs(
-                        line, "Weir sends no mail; let :notify run a program, or use its alerts for Prometheus");
+            case "email-alert" -> remarks.differs(line, Remarks.NO_MAIL);
             default -> {
                 if (IGNORED.contains(line.keyword())) {
                     remarks.meaningless(line);
@@ -195,10 +193,7 @@ final class HaproxySection {
                         "proto" -> i++;
                 case "maxconn", "mss" ->
                     remarks.differs(line, "Weir has no " + option + " " + line.word(++i) + " for a listener");
-                case "accept-proxy" ->
-                    remarks.breaks(
-                            line,
-                            "Weir forwards the PROXY header without reading it; let the servers expect it, and set no :proxy-protocol");
+                case "accept-proxy" -> remarks.breaks(line, Remarks.NO_PROXY_HEADER);
                 default -> {
                     remarks.breaks(
                             line,
@@ -253,17 +248,16 @@ final class HaproxySection {
         List<HaproxySection> parts =
                 Stream.concat(Stream.of(this), backends.values().stream()).toList();
         for (HaproxySection part : parts) {
-            matchKeys.addAll(part.rules.matchKeys());
+            matchKeys.addAll(part.rules.conditions.matchKeys);
             if (part.isHttp && !isHttp) {
                 Optional.ofNullable(part.clientSideLines.get("mode")).ifPresent(line -> part.remark("mode", line));
             }
         }
         putIdleTimeout(parts);
-        rules.inspectDelay()
-                .ifPresent(millis -> options.put(
-                        "hello-timeout-ms",
-                        String.valueOf(Math.clamp(
-                                millis, ProxyOption.MIN_HELLO_TIMEOUT_MS, ProxyOption.MAX_HELLO_TIMEOUT_MS))));
+        rules.inspectDelay.ifPresent(millis -> options.put(
+                "hello-timeout-ms",
+                String.valueOf(
+                        Math.clamp(millis, ProxyOption.MIN_HELLO_TIMEOUT_MS, ProxyOption.MAX_HELLO_TIMEOUT_MS))));
         clientSideLines.forEach(this::remark);
         Routing.Rules all = connection -> rules.refuses(connection)
                 ? Optional.empty()

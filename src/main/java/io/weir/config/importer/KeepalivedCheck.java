@@ -102,10 +102,7 @@ final class KeepalivedCheck {
         }
         Optional.ofNullable(lines.get("connect_ip"))
                 .filter(ip -> !ip.wordOr(1, "").equals(real.word(1)))
-                .ifPresent(
-                        ip -> remarks.breaks(
-                                ip,
-                                "Weir checks the server's own address; to check another address, write a check of :type :command"));
+                .ifPresent(ip -> remarks.breaks(ip, Remarks.OWN_ADDRESS));
         keys.putAll(timing(checker, lines));
         return keys;
     }

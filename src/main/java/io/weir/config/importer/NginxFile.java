@@ -108,9 +108,6 @@ final class NginxFile {
             });
         });
         read.forEach(server -> server.addService(sharers));
-        upstreams
-                .unused()
-                .forEach(upstream ->
-                        remarks.differs(upstream, "it is left out, because nothing that was imported refers to it"));
+        upstreams.unused().forEach(upstream -> remarks.differs(upstream, Remarks.UNUSED));
     }
 }

@@ -101,10 +101,7 @@ final class NginxServer {
                     "proxy_bind",
                     "preread_timeout",
                     "health_check" -> values.put(keyword, directive);
-            case "resolver" ->
-                remarks.differs(
-                        directive,
-                        "Weir queries the name servers in /etc/resolv.conf every 30 s; add these resolvers there if they differ");
+            case "resolver" -> remarks.differs(directive, Remarks.RESOLVERS);
             case "limit_conn" ->
                 throw new Unsupported(
                         "Weir limits the rate of a client's new connections, not their number; set :rate-limits");
@@ -148,9 +145,7 @@ final class NginxServer {
             if (option.equals("ssl")) {
                 remarks.breaks(listen, Remarks.NO_TLS);
             } else if (option.equals("proxy_protocol")) {
-                remarks.breaks(
-                        listen,
-                        "Weir forwards the PROXY header without reading it; let the servers expect it, and set no :proxy-protocol");
+                remarks.breaks(listen, Remarks.NO_PROXY_HEADER);
             } else if (!Patterns.matches(
                     option,
                     "udp|reuseport|bind|deferred|default_server|(backlog|rcvbuf|sndbuf|fastopen|ipv6only|so_keepalive)=.*")) {

@@ -134,8 +134,7 @@ final class NginxUpstreams {
             pool.options.remove("algorithm");
             pool.options.put("session-persistence", "true");
         } else {
-            throw new Unsupported(
-                    "Weir hashes only the client's address; set :session-persistence true if that is enough");
+            throw new Unsupported(Remarks.ONLY_CLIENT_HASH);
         }
     }
 

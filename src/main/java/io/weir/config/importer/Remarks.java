@@ -38,6 +38,16 @@ final class Remarks {
             "point its monitors at /ready of Weir's :admin-api, which needs a :bind that they can reach";
     static final String NO_TLS =
             "Weir neither terminates nor originates TLS; let the servers do that, or leave this service where it is";
+    static final String RESOLVERS =
+            "Weir queries the name servers in /etc/resolv.conf every 30 s; add these resolvers there if they differ";
+    static final String NO_MAIL = "Weir sends no mail; let :notify run a program, or use its alerts for Prometheus";
+    static final String UNUSED = "it is left out, because nothing that was imported refers to it";
+    static final String ONLY_CLIENT_HASH =
+            "Weir hashes only the client's address; set :session-persistence true if that is enough";
+    static final String NO_PROXY_HEADER =
+            "Weir forwards the PROXY header without reading it; let the servers expect it, and set no :proxy-protocol";
+    static final String OWN_ADDRESS =
+            "Weir checks the server's own address; to check another address, write a check of :type :command";
 
     private final Set<Remark> remarks = new LinkedHashSet<>();
     private final Set<String> refusals = new LinkedHashSet<>();

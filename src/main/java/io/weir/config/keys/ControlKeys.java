@@ -2,11 +2,14 @@ package io.weir.config.keys;
 
 import io.weir.config.edn.Edn;
 import io.weir.config.schema.JsonSchema;
+import io.weir.config.schema.Key.Restart;
 import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Reader;
 import io.weir.config.schema.Structure;
 import io.weir.model.AccessLog;
+import io.weir.model.AdminApi;
+import io.weir.model.AdminApi.Tls;
 import io.weir.model.Bgp;
 import io.weir.model.CircuitBreaker;
 import io.weir.model.ControlPlane.Algorithm;
@@ -14,6 +17,7 @@ import io.weir.model.ControlPlane.LoadBalancing;
 import io.weir.model.ControlPlane.Metrics;
 import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
+import java.util.List;
 import java.util.Optional;
 
 /** Declares the keys of the small maps in {@code :settings}, such as {@code :load-balancing}. */
@@ -97,6 +101,17 @@ public final class ControlKeys {
                     ControlKeys::circuitBreaker)
             .named("CircuitBreaker");
 
+    private static final Structure<Tls> TLS = Structure.of("write a map of :cert and :key", keys -> {
+        String allowed = "write the path of a PEM file as a string";
+        var certificate =
+                keys.key("cert", "PEM file of the certificate").required(Kind.path(), allowed, Tls::certificate);
+        var key = keys.key("key", "PEM file of its key").required(Kind.path(), allowed, Tls::key);
+        return certificate.flatMap(cert -> key.map(secret -> new Tls(cert, secret)));
+    });
+
+    static final Structure<AdminApi> ADMIN_API =
+            Structure.of("write a map such as {:enabled true}", AdminApi.DEFAULT, ControlKeys::adminApi);
+
     private ControlKeys() {}
 
     private static Optional<CircuitBreaker> circuitBreaker(Keys<CircuitBreaker> keys) {
@@ -131,5 +146,45 @@ public final class ControlKeys {
                     : value.refuseFor("an error rate is above 0 and at most 1");
         };
         return Kind.of(reader, rate -> rate, () -> JsonSchema.type("number", "exclusiveMinimum", 0, "maximum", 1));
+    }
+
+    private static Optional<AdminApi> adminApi(Keys<AdminApi> keys) {
+        // Changing the address or port needs a restart, because it would disconnect the callers. API keys and
+        // certificates can change at any time.
+        Keys<AdminApi> listener = keys.restart(Restart.YES);
+        AdminApi read = new AdminApi(
+                listener.key("enabled", "serve the admin API and the dashboard")
+                        .optional(Kind.flag(), AdminApi::enabled),
+                listener.key("bind", "address to listen on; one that is not loopback needs a key")
+                        .optional(Kind.address(), AdminApi::bind),
+                listener.key("port", "TCP port").optional(Kind.port(), AdminApi::port),
+                keys.key(
+                                "api-key",
+                                "the API key that callers must send, at least " + AdminApi.MIN_KEY_LENGTH
+                                        + " characters")
+                        .maybe(Kind.secret("an api-key", AdminApi.MIN_KEY_LENGTH), "none", AdminApi::apiKey),
+                keys.key("api-key-file", "a file that holds the API key instead")
+                        .maybe(Kind.path(), "none", AdminApi::apiKeyFile),
+                keys.key("read-only-key-file", "a file that holds a read-only API key")
+                        .maybe(Kind.path(), "none", AdminApi::readOnlyKeyFile),
+                listener.key("tls", "").maybe(TLS, "no TLS", AdminApi::tls),
+                keys.key("allowed-origins", "`[\"https://example.com\" …]`: origins allowed by CORS, `\"*\"` for all")
+                        .maybe(origins(), "its own", AdminApi::allowedOrigins));
+        if (keys.has("api-key") && keys.has("api-key-file")) {
+            keys.refuse("api-key", "found :api-key-file too; write one of them");
+        }
+        if (!read.bind().isLoopback() && !keys.has("api-key") && !keys.has("api-key-file")) {
+            keys.refuse(
+                    "bind",
+                    read.bind() + " is reachable by others; without an :api-key or :api-key-file only a loopback"
+                            + " address is allowed");
+        }
+        return Optional.of(read);
+    }
+
+    private static Kind<List<String>> origins() {
+        return Kind.vectorOf(
+                Kind.text("(\\*|https?://\\S+)", "write an origin such as \"https://example.com\", or \"*\""),
+                "write a vector of origins");
     }
 }

@@ -129,7 +129,7 @@ public final class SettingsKeys {
                 keys.key("load-balancing", "").optional(ControlKeys.LOAD_BALANCING, ControlPlane::loadBalancing),
                 keys.key("rate-limits", "").optional(ControlKeys.RATE_LIMITS, ControlPlane::rateLimits),
                 keys.key("metrics", "").optional(ControlKeys.METRICS, ControlPlane::metrics),
-                keys.key("admin-api", "").optional(AdminApiKeys.STRUCTURE, ControlPlane::adminApi),
+                keys.key("admin-api", "").optional(ControlKeys.ADMIN_API, ControlPlane::adminApi),
                 keys.key("access-log", "").optional(ControlKeys.ACCESS_LOG, ControlPlane::accessLog),
                 keys.restart(Restart.YES)
                         .key("dns-cache-path", "file that keeps the last addresses of host names")

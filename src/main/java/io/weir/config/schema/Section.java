@@ -18,7 +18,6 @@ public final class Section {
     private final Value whole;
     private final Map<String, Value> entries = new LinkedHashMap<>();
     private final Set<String> known = new LinkedHashSet<>();
-    private boolean closed;
 
     private Section(Value whole) {
         this.whole = whole;
@@ -108,10 +107,7 @@ public final class Section {
 
     /** Reports each key that was never read as unknown. Later calls do nothing. */
     public void close() {
-        if (closed) {
-            return;
-        }
-        closed = true;
+
         entries.forEach((key, value) -> {
             if (!known.contains(key)) {
                 String nearest = value.findings().isFull() ? "" : Spelling.nearest(key, known);
@@ -121,5 +117,6 @@ public final class Section {
                                 value.path(), value.edn().line(), message, ConfigFinding.Type.UNKNOWN_KEY));
             }
         });
+        known.addAll(entries.keySet());
     }
 }
