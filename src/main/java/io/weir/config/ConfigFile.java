@@ -169,11 +169,11 @@ public final class ConfigFile {
             return new Desired(List.of(), Settings.DEFAULT);
         }
         Section section = whole.get();
-        Settings settings = section.optional("settings", SettingsKeys.STRUCTURE, Settings.DEFAULT);
-        SortedMap<Integer, Proxy> proxies = settings.revisions()
-                ? section.optional("proxies", value -> proxies(value, settings), new TreeMap<>())
-                : section.required("proxies", value -> proxies(value, settings), "write a vector of proxies")
-                        .orElseGet(TreeMap::new);
+        Settings settings = section.maybe("settings", SettingsKeys.STRUCTURE).orElse(Settings.DEFAULT);
+        Optional<SortedMap<Integer, Proxy>> written = settings.revisions()
+                ? section.maybe("proxies", value -> proxies(value, settings))
+                : section.required("proxies", value -> proxies(value, settings), "write a vector of proxies");
+        SortedMap<Integer, Proxy> proxies = written.orElseGet(TreeMap::new);
         section.close();
         long listeners = proxies.values().stream()
                 .mapToLong(proxy -> proxy.listen().listeners())

@@ -3,6 +3,7 @@ package io.weir.model;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.regex.Pattern;
 
@@ -61,6 +62,15 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
             throw new AdvisingException("'" + text + "' is an IPv4-mapped address: write '" + address + "'");
         }
         return address;
+    }
+
+    /** Like {@link #parse}, but returns empty if the text is not an address. */
+    public static Optional<IpAddress> tryParse(String text) {
+        try {
+            return Optional.of(parse(text));
+        } catch (IllegalArgumentException noAddress) {
+            return Optional.empty();
+        }
     }
 
     public static IpAddress of(InetAddress address) {

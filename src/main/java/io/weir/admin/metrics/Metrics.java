@@ -2,6 +2,7 @@ package io.weir.admin.metrics;
 
 import io.prometheus.client.Collector;
 import io.prometheus.client.exporter.common.TextFormat;
+import io.weir.admin.metrics.MetricFamily.Sample;
 import io.weir.api.ClusterStatus;
 import io.weir.engine.Snapshot;
 import io.weir.model.BgpStatus;
@@ -9,12 +10,15 @@ import io.weir.model.Outage;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.VipRole;
 import io.weir.stats.DataPathCounts;
+import io.weir.stats.Distribution;
 import io.weir.stats.Latencies;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** All metrics of a node. They are read again for each request. */
@@ -85,7 +89,7 @@ public final class Metrics {
 
     /** Returns a collector for the Prometheus client library. The collector reads the metrics on each scrape. */
     public Collector collector() {
-        return new MetricsCollector(this::families);
+        return new RegistryCollector();
     }
 
     /**
@@ -104,5 +108,63 @@ public final class Metrics {
         ClusterMetrics.addTo(page, bgp.get());
         node.addProblemsAndHeap(page);
         return page.families();
+    }
+
+    /** Exposes Weir's metrics to a Prometheus client registry, for programs that embed Weir. */
+    private final class RegistryCollector extends Collector implements Collector.Describable {
+
+        @Override
+        public List<MetricFamilySamples> collect() {
+            return converted().filter(family -> !family.samples.isEmpty()).toList();
+        }
+
+        /**
+         * Lists all metric families, even those without samples. A registry asks for the names only once, so a scrape that
+         * filters by name would otherwise miss families that get their samples later.
+         */
+        @Override
+        public List<MetricFamilySamples> describe() {
+            return converted().toList();
+        }
+
+        private Stream<MetricFamilySamples> converted() {
+            return families().stream()
+                    .map(family ->
+                            new MetricFamilySamples(family.name(), family.type(), family.help(), samples(family)));
+        }
+
+        private static List<MetricFamilySamples.Sample> samples(MetricFamily family) {
+            List<MetricFamilySamples.Sample> samples = new ArrayList<>();
+            for (Sample sample : family.samples()) {
+                switch (sample) {
+                    case Sample.Value(List<String> values, double value) ->
+                        samples.add(new MetricFamilySamples.Sample(family.name(), family.labels(), values, value));
+                    case Sample.Times(List<String> values, Distribution times) -> add(family, values, times, samples);
+                }
+            }
+            return samples;
+        }
+
+        private static void add(
+                MetricFamily family,
+                List<String> values,
+                Distribution times,
+                List<MetricFamilySamples.Sample> samples) {
+            List<String> labels = with(family.labels(), "le");
+            String bucket = family.name() + "_bucket";
+            for (Distribution.Bucket below : times.buckets()) {
+                String bound = doubleToGoString(MetricFamily.seconds(below.bound()));
+                samples.add(new MetricFamilySamples.Sample(bucket, labels, with(values, bound), below.count()));
+            }
+            samples.add(new MetricFamilySamples.Sample(bucket, labels, with(values, "+Inf"), times.count()));
+            samples.add(
+                    new MetricFamilySamples.Sample(family.name() + "_count", family.labels(), values, times.count()));
+            samples.add(new MetricFamilySamples.Sample(
+                    family.name() + "_sum", family.labels(), values, MetricFamily.seconds(times.sum())));
+        }
+
+        private static List<String> with(List<String> words, String last) {
+            return Stream.concat(words.stream(), Stream.of(last)).toList();
+        }
     }
 }

@@ -148,12 +148,10 @@ final class Authenticator {
         if (host.equals("localhost") || host.endsWith(".localhost")) {
             return true;
         }
-        try {
-            IpAddress address = IpAddress.parse(host);
-            return address.isLoopback() || address.equals(settings().bind());
-        } catch (IllegalArgumentException noAddress) {
-            return false;
-        }
+        return IpAddress.tryParse(host)
+                .filter(address ->
+                        address.isLoopback() || address.equals(settings().bind()))
+                .isPresent();
     }
 
     /** Whether the CORS settings let a web page from this origin read responses. */

@@ -81,11 +81,7 @@ record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
     }
 
     private static boolean isAddress(String value, IpAddress address) {
-        try {
-            return IpAddress.parse(value.replaceFirst("/.*", "")).equals(address);
-        } catch (IllegalArgumentException noAddress) {
-            return false;
-        }
+        return IpAddress.tryParse(value.replaceFirst("/.*", "")).equals(Optional.of(address));
     }
 
     private static Stream<String> values(String text, String key) {

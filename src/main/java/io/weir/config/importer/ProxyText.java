@@ -87,13 +87,13 @@ final class ProxyText {
             keys.remove("hello-timeout-ms");
         }
         // keepalived, HAProxy and nginx refuse clients while all servers are down. Weir must be told to do so.
-        if (targets.isChecked()
+        if (targets.isChecked
                 || routing.defaultPool().isEmpty()
                 || Stream.of(routing.bySource(), routing.byName())
                         .anyMatch(routes -> routes.containsValue(Optional.<Pool>empty()))) {
             keys.put("when-no-target", ":reject");
         }
-        if (targets.isChecked()) {
+        if (targets.isChecked) {
             keys.put("health-check", targets.commonCheck(INDENT + " ".repeat(":health-check".length() + 1)));
         }
         routes("sni-routes", "sni-hostname", routing.byName(), keys);

@@ -22,7 +22,9 @@ final class TargetsText {
     private final List<PortRange> ports;
     private final Remarks remarks;
     private final Map<String, String> commonCheck;
-    private final boolean isChecked;
+
+    /** Whether any target has a health check. */
+    final boolean isChecked;
 
     TargetsText(List<Pool> pools, List<PortRange> ports, Remarks remarks) {
         this.pools = pools;
@@ -56,11 +58,6 @@ final class TargetsText {
             common.keySet().removeAll(Set.copyOf(TIMING.subList(0, 2)));
         }
         return common;
-    }
-
-    /** Whether any target has a health check. */
-    boolean isChecked() {
-        return isChecked;
     }
 
     /** Formats the proxy's :health-check. If it is too long, its timing keys go on a second line. */

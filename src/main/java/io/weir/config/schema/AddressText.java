@@ -12,12 +12,7 @@ public final class AddressText {
     private AddressText() {}
 
     public static boolean isAddress(String text) {
-        try {
-            IpAddress.parse(text);
-            return true;
-        } catch (IllegalArgumentException other) {
-            return false;
-        }
+        return IpAddress.tryParse(text).isPresent();
     }
 
     /** Whether the text is a host name, and not a mistyped address. */

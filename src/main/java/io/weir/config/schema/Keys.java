@@ -63,12 +63,12 @@ public final class Keys<R> {
     }
 
     public String place() {
-        return section.place();
+        return section.whole.place();
     }
 
     /** Reports an error that concerns this whole configuration map rather than one key. */
     public <T> Optional<T> refuse(String message) {
-        return section.refuse(message);
+        return section.whole.refuse(message);
     }
 
     /** Reports an error at the key's position in the file, or at the enclosing map if the key is missing. */
@@ -103,7 +103,7 @@ public final class Keys<R> {
 
         public <T> T optional(Kind<T> kind, T fallback, Function<R, T> value) {
             declare(kind, Optional.of(fallback), "", value.andThen(Optional::of));
-            return section.optional(name, kind, fallback);
+            return section.maybe(name, kind).orElse(fallback);
         }
 
         /** Reads an optional key; nil counts as missing. {@code otherwise} documents what a missing key means. */

@@ -249,8 +249,14 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static <T> Kind<List<T>> vectorOf(Kind<T> kind, String allowed) {
+        // Continue after an invalid item, so that all errors are reported.
+        Reader<List<T>> reader = value -> value.items(allowed).flatMap(items -> {
+            List<T> good = new ArrayList<>();
+            items.forEach(item -> kind.read(item).ifPresent(good::add));
+            return good.size() == items.size() ? Optional.of(good) : Optional.empty();
+        });
         return of(
-                items(kind, allowed),
+                reader,
                 items -> MappedList.of(items, kind::write),
                 () -> JsonSchema.type("array", "items", kind.schema()));
     }
@@ -295,15 +301,6 @@ public interface Kind<T> extends Reader<T> {
                 value -> (value.edn() instanceof Edn.Table ? map : plain).read(value),
                 found -> (isMap.test(found) ? map : plain).write(found),
                 () -> Map.of("oneOf", List.of(plain.schema(), map.schema())));
-    }
-
-    /** Reads the items of a vector. Continues after an invalid item, so that all errors are reported. */
-    private static <T> Reader<List<T>> items(Reader<T> reader, String allowed) {
-        return value -> value.items(allowed).flatMap(items -> {
-            List<T> good = new ArrayList<>();
-            items.forEach(item -> reader.read(item).ifPresent(good::add));
-            return good.size() == items.size() ? Optional.of(good) : Optional.empty();
-        });
     }
 
     /** Accepts a vector without duplicates. */

@@ -15,7 +15,7 @@ import java.util.Set;
 /** A configuration map whose keys are read one by one. {@link #close} reports any unread key as unknown. */
 public final class Section {
 
-    private final Value whole;
+    final Value whole;
     private final Map<String, Value> entries = new LinkedHashMap<>();
     private final Set<String> known = new LinkedHashSet<>();
 
@@ -58,10 +58,6 @@ public final class Section {
         }
     }
 
-    String place() {
-        return whole.place();
-    }
-
     /** The value of a key; empty if it is missing or nil. */
     private Optional<Value> written(String key) {
         return Optional.ofNullable(entries.get(key)).filter(value -> !(value.edn() instanceof Edn.Nil));
@@ -72,14 +68,9 @@ public final class Section {
     }
 
     /** Reads an optional key. A nil value counts as missing. */
-    <T> Optional<T> maybe(String key, Reader<T> reader) {
+    public <T> Optional<T> maybe(String key, Reader<T> reader) {
         known.add(key);
         return written(key).flatMap(reader::read);
-    }
-
-    /** Reads a key with a default. An invalid value is reported and replaced by the default, so parsing continues. */
-    public <T> T optional(String key, Reader<T> reader, T fallback) {
-        return maybe(key, reader).orElse(fallback);
     }
 
     /** Reads a key. A missing key gives {@code fallback}, another section's value. An explicit nil gives empty. */
@@ -94,10 +85,6 @@ public final class Section {
             return whole.at(key, whole.edn()).refuse("is missing; " + allowed);
         }
         return maybe(key, reader);
-    }
-
-    <T> Optional<T> refuse(String message) {
-        return whole.refuse(message);
     }
 
     /** Reports an error at a key, or at the map if the key is missing. */

@@ -50,7 +50,7 @@ public record TunnelPath(List<Cidr> senders, int mtu) {
         settings.control()
                 .cluster()
                 .seeds()
-                .forEach(seed -> literal(seed.host()).ifPresent(senders::add));
+                .forEach(seed -> IpAddress.tryParse(seed.host()).map(Cidr::of).ifPresent(senders::add));
         senders.removeIf(sender -> sender.address().isLinkLocal()
                 || sender.address().isLoopback()
                 || proxy.listen().addresses().stream().map(Cidr::of).anyMatch(sender::equals));
@@ -81,14 +81,6 @@ public record TunnelPath(List<Cidr> senders, int mtu) {
             socket.connect(new InetSocketAddress(fixed.endpoint().address().toInetAddress(), 1));
             return Optional.of(IpAddress.of(socket.getLocalAddress()));
         } catch (IOException noRoute) {
-            return Optional.empty();
-        }
-    }
-
-    private static Optional<Cidr> literal(String host) {
-        try {
-            return Optional.of(Cidr.of(IpAddress.parse(host)));
-        } catch (IllegalArgumentException hostName) {
             return Optional.empty();
         }
     }
