@@ -132,6 +132,11 @@ public record Proxy(
                 || option(ProxyOption.HEALTH_CHECK).isPresent();
     }
 
+    /** Returns this proxy's circuit breaker, or else that of the settings. The default one is disabled. */
+    public CircuitBreaker circuitBreaker(Settings settings) {
+        return circuitBreaker().or(settings.control()::circuitBreaker).orElse(CircuitBreaker.DEFAULT);
+    }
+
     /** Returns the health check for targets that do not define their own check. */
     public HealthCheck healthDefaults(Settings settings) {
         return option(ProxyOption.HEALTH_CHECK)

@@ -79,11 +79,8 @@ final class HostsFile {
         if (Stream.of(words).skip(1).noneMatch(word -> key(word).equals(name))) {
             return Optional.empty();
         }
-        try {
-            return Optional.of(IpAddress.parse(words[0].split("%", 2)[0]));
-        } catch (IllegalArgumentException noAddress) {
-            return Optional.empty(); // skip a line with an invalid address, as the C library does
-        }
+        // Skip a line with an invalid address, as the C library does.
+        return IpAddress.tryParse(words[0].split("%", 2)[0]);
     }
 
     private static String key(String name) {

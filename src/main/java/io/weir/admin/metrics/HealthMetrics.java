@@ -6,8 +6,8 @@ import io.weir.engine.CircuitStatus;
 import io.weir.engine.CircuitStatus.State;
 import io.weir.engine.Conditions;
 import io.weir.engine.Snapshot;
-import io.weir.model.CircuitBreaker;
 import io.weir.model.ProxyTarget;
+import io.weir.model.Settings;
 import io.weir.policy.HealthTrack.Status;
 import java.util.List;
 import java.util.Map;
@@ -66,14 +66,9 @@ record HealthMetrics(CheckLatencies latencies) {
     }
 
     private static boolean hasCircuit(Snapshot snapshot, ProxyTarget target, MetricTarget backend) {
+        Settings settings = snapshot.settings().orElse(Settings.DEFAULT);
         return snapshot.conditions().circuits().containsKey(target)
-                || backend.status()
-                        .proxy()
-                        .circuitBreaker()
-                        .or(() -> snapshot.settings()
-                                .flatMap(settings -> settings.control().circuitBreaker()))
-                        .filter(CircuitBreaker::enabled)
-                        .isPresent();
+                || backend.status().proxy().circuitBreaker(settings).enabled();
     }
 
     private static int number(State state) {

@@ -10,8 +10,16 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.weir.admin.routes.Shape;
 import io.weir.admin.views.ApiJson;
 import io.weir.admin.views.Views.ConfigShape;
-import io.weir.config.ConfigSchemas;
+import io.weir.config.keys.ControlKeys;
+import io.weir.config.keys.GroupKind;
+import io.weir.config.keys.HealthCheckKeys;
+import io.weir.config.keys.ListenKeys;
+import io.weir.config.keys.ProxyKeys;
+import io.weir.config.keys.RouteKeys;
+import io.weir.config.keys.SettingsKeys;
+import io.weir.config.keys.TargetKeys;
 import io.weir.config.schema.JsonSchema;
+import io.weir.config.schema.Structure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -30,6 +38,19 @@ import java.util.TreeMap;
 /** Generates the JSON schemas (draft 2020-12, as in OpenAPI 3.1) of request and response types. */
 final class Schemas {
 
+    /** The parts of the configuration that have a named schema. */
+    private static final List<Structure<?>> PARTS = List.of(
+            ProxyKeys.STRUCTURE,
+            ListenKeys.STRUCTURE,
+            TargetKeys.STRUCTURE,
+            HealthCheckKeys.STRUCTURE,
+            ControlKeys.CIRCUIT_BREAKER,
+            RouteKeys.SOURCE_ROUTE,
+            RouteKeys.SNI_ROUTE,
+            ControlKeys.RATE_LIMITS,
+            ControlKeys.RATE,
+            SettingsKeys.STRUCTURE);
+
     private static final PropertyNamingStrategies.KebabCaseStrategy KEBAB =
             new PropertyNamingStrategies.KebabCaseStrategy();
 
@@ -41,7 +62,11 @@ final class Schemas {
 
     Schemas() {
         requests().forEachEntry(written::put);
-        written.putAll(ConfigSchemas.all());
+        Map<String, Object> proxies = array(ProxyKeys.STRUCTURE.schema());
+        Map<String, Object> keys = JsonSchema.inOrder("proxies", proxies, "settings", SettingsKeys.STRUCTURE.schema());
+        written.put("Configuration", JsonSchema.object(keys, List.of("proxies")));
+        PARTS.forEach(part -> written.put(part.name(), part.definition()));
+        written.put("Targets", GroupKind.definition());
     }
 
     private static JsonNode requests() {

@@ -8,7 +8,7 @@ public sealed interface Shape {
     /** A Java type, as Jackson serializes it. */
     record OfType(Type type) implements Shape {}
 
-    /** A named schema from {@link io.weir.config.ConfigSchemas#all} or {@code request-schemas.json}. */
+    /** A named schema of the configuration, or one from {@code request-schemas.json}. */
     record Config(String name) implements Shape {}
 
     record ListOf(Shape item) implements Shape {}

@@ -130,8 +130,6 @@ public record Adjustment(
     }
 
     public static CircuitBreaker breaker(Proxy proxy, Desired desired) {
-        return proxy.circuitBreaker()
-                .or(() -> desired.settings().control().circuitBreaker())
-                .orElse(CircuitBreaker.DEFAULT);
+        return proxy.circuitBreaker(desired.settings());
     }
 }

@@ -9,9 +9,9 @@ import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.CircuitAction;
 import io.weir.engine.loop.Engine;
-import io.weir.model.CircuitBreaker;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
+import io.weir.model.Settings;
 import io.weir.model.Subscription;
 import java.util.List;
 import java.util.Optional;
@@ -28,12 +28,8 @@ record EngineCircuits(Engine engine, Commands commands) implements Circuits {
     }
 
     private Stream<CircuitReport> reports(ProxyStatus proxy, Snapshot snapshot) {
-        boolean enabled = proxy.proxy()
-                .circuitBreaker()
-                .or(() -> snapshot.settings()
-                        .flatMap(settings -> settings.control().circuitBreaker()))
-                .map(CircuitBreaker::enabled)
-                .orElse(false);
+        Settings settings = snapshot.settings().orElse(Settings.DEFAULT);
+        boolean enabled = proxy.proxy().circuitBreaker(settings).enabled();
         return proxy.proxyTargets()
                 .map(target -> report(target, enabled, snapshot.conditions().circuit(target)));
     }
