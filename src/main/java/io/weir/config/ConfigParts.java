@@ -5,35 +5,28 @@ import io.weir.config.edn.Edn;
 import io.weir.config.edn.Excerpt;
 import io.weir.config.keys.GroupKind;
 import io.weir.config.keys.HealthCheckKeys;
-import io.weir.config.keys.ListenKeys;
 import io.weir.config.keys.ProxyKeys;
 import io.weir.config.keys.RouteKeys;
-import io.weir.config.keys.TargetKeys;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Reader;
 import io.weir.config.schema.Value;
-import io.weir.model.Desired;
-import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.HealthCheck;
 import io.weir.model.Listen;
-import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
-import io.weir.model.Target;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a configuration, or a part of one, that is given as JSON or as command-line options. It is validated like a
- * configuration file. Paths in error messages are relative to the parsed part. The output of {@link ConfigTree} parses
- * back to an equal value.
+ * Parses a configuration, or a part of one, that an API client sends as JSON. It is validated like a configuration
+ * file. Paths in error messages are relative to the parsed part. The output of {@link ConfigTree} parses back to an
+ * equal value.
  *
  * <p>The input is a tree of maps with string keys, lists, strings, numbers, booleans, and {@code Optional.empty()} for
  * null, such as {@link ConfigTree} produces. For invalid input, every method throws a {@link ConfigException}.
@@ -84,30 +77,6 @@ public final class ConfigParts {
     /** Parses and normalizes the server name of an SNI route. */
     public static String sniHostname(String text) {
         return read(text, RouteKeys.HOSTNAME);
-    }
-
-    /** Builds the one proxy of the command-line options {@code --interface}, {@code --port} and {@code --target}. */
-    public static Desired ofFlags(List<String> interfaces, int port, String target) {
-        ConfigFindings findings = new ConfigFindings();
-        if (interfaces.isEmpty()) {
-            findings.add("--interface", 0, "is missing; name the interface to listen on, such as --interface eth0");
-        }
-        List<Edn> names =
-                interfaces.stream().<Edn>map(name -> new Edn.Text(name, 0)).toList();
-        ListenKeys.INTERFACES.read(new Value(new Edn.Vector(names, 0), "--interface", findings));
-        Kind.port().read(new Value(new Edn.Whole(port, 0), "--port", findings));
-        Optional<Endpoint> endpoint = endpoint(new Value(new Edn.Text(target, 0), "--target", findings));
-        ConfigException.throwIfAny("", findings.errors());
-        Listen listen = new Listen(interfaces, port, Optional.empty(), Set.of(Protocol.values()));
-        Group group = new Group(List.of(Target.of(endpoint.orElseThrow())));
-        Proxy proxy = new Proxy("default", listen, group, List.of(), List.of(), false, Optional.empty());
-        return new Desired(List.of(proxy), Settings.DEFAULT);
-    }
-
-    private static Optional<Endpoint> endpoint(Value value) {
-        return Kind.parsed(Endpoint::parse, "a target is address:port, [address]:port for IPv6")
-                .read(value)
-                .flatMap(found -> TargetKeys.refuseNoHost(value, found));
     }
 
     private static <T> T read(Object tree, Reader<T> reader) {

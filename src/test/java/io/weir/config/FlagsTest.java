@@ -16,13 +16,12 @@ final class FlagsTest {
                             :listen {:interfaces ["eth0" "eth1"] :port 443}
                             :default-target {:ip "10.0.0.2" :port 8443}}]}
                 """, "config.edn");
-        assertThat(ConfigParts.ofFlags(List.of("eth0", "eth1"), 443, "10.0.0.2:8443"))
-                .isEqualTo(fromFile);
+        assertThat(Flags.desired(List.of("eth0", "eth1"), 443, "10.0.0.2:8443")).isEqualTo(fromFile);
     }
 
     @Test
     void a_target_may_be_ipv6() {
-        Desired desired = ConfigParts.ofFlags(List.of("eth0"), 80, "[2001:db8::1]:8080");
+        Desired desired = Flags.desired(List.of("eth0"), 80, "[2001:db8::1]:8080");
         assertThat(desired.proxies()
                         .getFirst()
                         .defaultGroup()
@@ -34,13 +33,13 @@ final class FlagsTest {
 
     @Test
     void all_invalid_flags_are_reported_at_once() {
-        assertThatThrownBy(() -> ConfigParts.ofFlags(List.of(), 0, "10.0.0.1"))
+        assertThatThrownBy(() -> Flags.desired(List.of(), 0, "10.0.0.1"))
                 .isInstanceOf(ConfigException.class)
                 .hasMessage("""
                         --interface: is missing; name the interface to listen on, such as --interface eth0
                         --port: 0 is below 1; ports are 1-65535
                         --target: '10.0.0.1' is not a valid endpoint: write 10.0.0.1:80 or [2001:db8::1]:80""");
-        assertThatThrownBy(() -> ConfigParts.ofFlags(List.of("eth0", "a b"), 80, "0.0.0.0:80"))
+        assertThatThrownBy(() -> Flags.desired(List.of("eth0", "a b"), 80, "0.0.0.0:80"))
                 .hasMessage("""
                         --interface[1]: found the string "a b"; an interface name is 1 to 15 characters without / : or blanks
                         --target: 0.0.0.0 is not a host address; a target is one host""");

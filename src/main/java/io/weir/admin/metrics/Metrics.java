@@ -119,8 +119,8 @@ public final class Metrics {
         }
 
         /**
-         * Lists all metric families, even those without samples. A registry asks for the names only once, so a scrape that
-         * filters by name would otherwise miss families that get their samples later.
+         * Lists all metric families, even those without samples. A registry asks for the names only once, so a scrape
+         * that filters by name would otherwise miss families that get their samples later.
          */
         @Override
         public List<MetricFamilySamples> describe() {

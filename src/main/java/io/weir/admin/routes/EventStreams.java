@@ -238,8 +238,8 @@ public final class EventStreams implements AutoCloseable {
         private static final int KEPT = 100;
 
         /**
-         * The number of route change events to keep. They have their own limit, because one reload can change thousands of
-         * routes, and those events would evict all others.
+         * The number of route change events to keep. They have their own limit, because one reload can change
+         * thousands of routes, and those events would evict all others.
          */
         private static final int KEPT_ROUTES = 20;
 

@@ -152,7 +152,7 @@ public final class Demo implements AutoCloseable {
     private void distribute() {
         out.println("");
         show(CONNECTIONS + " new connections each, %", ServerShares.headings(WEIGHTS));
-        show("the weights", ServerShares.ofWeights(WEIGHTS).shares());
+        show("the weights", new ServerShares(WEIGHTS, WEIGHTS).shares());
         for (String protocol : List.of("http", "udp")) {
             for (String vip : List.of(DemoNetwork.VIP_V4, DemoNetwork.VIP_V6)) {
                 ServerShares distribution = connections(protocol, vip, CONNECTIONS);

@@ -38,11 +38,6 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
         return new ServerShares(counts, weights);
     }
 
-    /** The distribution that matches the weights exactly. */
-    static ServerShares ofWeights(Map<String, Integer> weights) {
-        return new ServerShares(weights, weights);
-    }
-
     /** The server names as column headings for {@link #shares}. */
     static String headings(Map<String, Integer> weights) {
         StringBuilder text = new StringBuilder();

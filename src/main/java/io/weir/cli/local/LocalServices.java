@@ -16,7 +16,7 @@ import io.weir.cluster.link.Invitations;
 import io.weir.cluster.link.PeerAddress;
 import io.weir.config.ConfigException;
 import io.weir.config.ConfigFile;
-import io.weir.config.ConfigParts;
+import io.weir.config.Flags;
 import io.weir.config.StoredList;
 import io.weir.config.keys.ClusterKeys;
 import io.weir.config.setup.Network;
@@ -270,7 +270,7 @@ public final class LocalServices implements CommandServices {
     @Override
     public Desired fromFlags(List<String> interfaces, int port, String target) {
         warmUp.await();
-        return Failures.ofConfig(() -> ConfigParts.ofFlags(interfaces, port, target));
+        return Failures.ofConfig(() -> Flags.desired(interfaces, port, target));
     }
 
     @Override

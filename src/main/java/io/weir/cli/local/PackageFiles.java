@@ -9,7 +9,6 @@ import java.io.PrintWriter;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -57,7 +56,7 @@ public final class PackageFiles {
         StringBuilder text = new StringBuilder();
         KeyTable.all().forEach((heading, rows) -> {
             text.append(";;\n;; ").append(heading).append('\n');
-            int width = width(rows);
+            int width = rows.stream().mapToInt(row -> row.key().length()).max().orElse(0);
             rows.forEach(row -> text.append(";;   ")
                     .append(row.key())
                     .append(" ".repeat(width - row.key().length() + 2))
@@ -67,9 +66,5 @@ public final class PackageFiles {
                     .append(")\n"));
         });
         return text.toString();
-    }
-
-    private static int width(List<KeyTable.Row> rows) {
-        return rows.stream().mapToInt(row -> row.key().length()).max().orElse(0);
     }
 }

@@ -72,8 +72,8 @@ public final class Import {
     /**
      * keepalived's file, adapted for running with Weir.
      *
-     * @param notifyFifo the value of Weir's {@code :vrrp-notify-fifo}, as EDN; empty if another program reads keepalived's
-     *     FIFO
+     * @param notifyFifo the value of Weir's {@code :vrrp-notify-fifo}, as EDN; empty if another program reads
+     *     keepalived's FIFO
      * @param addresses the VIPs in the file
      * @param notes remarks for the operator, one line each
      */

@@ -4,7 +4,6 @@ import io.weir.engine.Conditions;
 import io.weir.engine.HealthStatus;
 import io.weir.model.CircuitBreaker;
 import io.weir.model.Desired;
-import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Candidate;
 import io.weir.policy.Cause;
@@ -82,7 +81,7 @@ public record Adjustment(
             return Map.of();
         }
         Map<String, CircuitBreaker> breakers = new HashMap<>();
-        desired.proxies().forEach(proxy -> breakers.put(proxy.name(), breaker(proxy, desired)));
+        desired.proxies().forEach(proxy -> breakers.put(proxy.name(), proxy.circuitBreaker(desired.settings())));
         Map<ProxyTarget, Adjustment> all = new HashMap<>();
         for (ProxyTarget target : adjusted) {
             CircuitBreaker breaker = breakers.get(target.proxy());
@@ -127,9 +126,5 @@ public record Adjustment(
                 ? candidate
                 : candidate.recovering(Recovery.percent(
                         since, desired.settings().control().health().recoveryStep(), now));
-    }
-
-    public static CircuitBreaker breaker(Proxy proxy, Desired desired) {
-        return proxy.circuitBreaker(desired.settings());
     }
 }

@@ -89,7 +89,7 @@ public record State(
         return requireDesired().proxies().stream()
                 .filter(proxy -> proxy.name().equals(target.proxy()))
                 .findFirst()
-                .map(proxy -> Adjustment.breaker(proxy, requireDesired()))
+                .map(proxy -> proxy.circuitBreaker(requireDesired().settings()))
                 .orElse(CircuitBreaker.DEFAULT);
     }
 

@@ -31,7 +31,7 @@ final class TargetFold {
         Conditions conditions = state.conditions();
         Desired desired = state.desired().orElseThrow();
         for (Proxy proxy : desired.proxies()) {
-            CircuitBreaker breaker = Adjustment.breaker(proxy, desired);
+            CircuitBreaker breaker = proxy.circuitBreaker(desired.settings());
             for (Map.Entry<ProxyTarget, Long> entry : failed.targets().entrySet()) {
                 if (breaker.enabled() && entry.getKey().proxy().equals(proxy.name())) {
                     Sample sample = Sample.of(0, 0, 0, 0, 0, entry.getValue());
@@ -48,7 +48,7 @@ final class TargetFold {
         Desired desired = state.desired().orElseThrow();
         Conditions conditions = before;
         for (Proxy proxy : desired.proxies()) {
-            CircuitBreaker breaker = Adjustment.breaker(proxy, desired);
+            CircuitBreaker breaker = proxy.circuitBreaker(desired.settings());
             if (breaker.enabled() || hasCircuits(before, proxy)) {
                 for (Endpoint endpoint :
                         TargetEndpoints.endpoints(proxy, state.observed()).toList()) {

@@ -2,7 +2,6 @@ package io.weir.engine.loop;
 
 import io.weir.engine.DataplaneException;
 import io.weir.engine.Tally;
-import io.weir.engine.facts.Adjustment;
 import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.State;
@@ -227,7 +226,7 @@ final class PeriodicCounts {
         if (searched.isEmpty() || searched.get() != desired) {
             searched = Optional.of(desired);
             hasBreakers = desired.proxies().stream()
-                    .anyMatch(proxy -> Adjustment.breaker(proxy, desired).enabled());
+                    .anyMatch(proxy -> proxy.circuitBreaker(desired.settings()).enabled());
         }
         return hasBreakers || !state.conditions().circuits().isEmpty();
     }

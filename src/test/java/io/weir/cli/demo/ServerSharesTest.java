@@ -37,7 +37,7 @@ class ServerSharesTest {
     @Test
     void server_names_are_aligned_with_their_shares() {
         assertThat(ServerShares.headings(WEIGHTS)).isEqualTo("   web-1   web-2   web-3");
-        assertThat(ServerShares.ofWeights(WEIGHTS).shares()).isEqualTo("    50.0    30.0    20.0");
+        assertThat(new ServerShares(WEIGHTS, WEIGHTS).shares()).isEqualTo("    50.0    30.0    20.0");
     }
 
     @Test
