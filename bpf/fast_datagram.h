@@ -27,8 +27,8 @@ static __always_inline bool has_datagram_record(struct flow_entry *entry, const 
 }
 
 /*
- * Returns the index of a datagram's target, or -1 if the slow path must decide. Sets *turn to the counter that has
- * chosen the target, if there is one.
+ * Returns the index of a datagram's target, or -1 if the slow path must decide. If a round robin counter chose the
+ * target, sets *turn to that counter.
  */
 static __always_inline int select_datagram_target(struct packet *packet, const struct service *service,
 						  const struct settings *settings, __u64 **turn)
@@ -91,7 +91,10 @@ static __always_inline int send_datagram(hook_context *context, struct scratch *
 	if (packet->bytes + tunnel_overhead(tunnel_of(&entry->flow)) > counters->hop.mtu ||
 	    (!mode_keeps_addresses(entry->flow.mode) && !has_datagram_record(entry, settings)))
 		return SLOW_PATH;
-	/* An atomic addition would be slower. If two CPUs race, one target gets both datagrams in either case. */
+	/*
+	 * An atomic increment would be slower, and would not prevent the race: two CPUs that have read the same value have
+	 * already chosen the same target.
+	 */
 	if (turn)
 		++*turn;
 	if (mode_keeps_addresses(entry->flow.mode))

@@ -122,7 +122,7 @@ struct connection_counts {
 	__s64 open;   /* open connections, see is_open() in flow/state.h */
 	__s64 ports;  /* the number of source ports that are in use by established flows, and so are unavailable to new flows */
 	struct flow_totals traffic; /* the proxy's traffic, if target_counters.proxy_traffic has no slot for it */
-	struct handshake_counts handshakes; /* the proxy's handshakes, in the same case */
+	struct handshake_counts handshakes; /* the proxy's handshakes, if target_counters has no slot for the proxy */
 };
 WEIR_ASSERT_SIZE(struct connection_counts, 104);
 

@@ -63,7 +63,7 @@ static __always_inline void traffic_add(struct flow_totals *traffic, enum direct
 	traffic->bytes[direction] += bytes;
 }
 
-/* Gives the proxy this slot in struct target_counters, and returns true, if the slot is free. */
+/* Assigns a slot of struct target_counters to the proxy if the slot is free. Returns true on success. */
 static __always_inline bool claim_slot(struct target_counters *counters, int slot, __u32 proxy)
 {
 	if (!counters || counters->proxies[slot])

@@ -107,7 +107,7 @@ ip -n weirmix-client route add 192.0.2.81 via 192.0.2.2
 sed -i 's/^{:proxies \[/&{:name "routed" :mode :full-nat :listen {:interfaces ["front"] :address "192.0.2.80" :port 82}\
     :default-target {:ip "10.77.2.9" :port 8080}}/' "${files[@]}"
 [[ $expected == unprotected ]] || sed -i 's/:settings {/&:source-addresses ["10.77.9.1"] /' "$work/old.edn"
-# No BIRD runs here. The function lead changes the routes in place of BGP.
+# No BIRD runs here. The shell function "lead" changes the routes, as BGP would.
 sed -i -e 's|:settings {|&:bgp {:enabled true :control-socket "'"$work"'/bird.ctl"} :source-networks ["10.77.9.0/28"] :source-addresses ["10.77.9.2"] |' \
 	-e 's/:name "idle"/& :connection-timeout-sec 5 :on-idle :reset/' \
 	-e 's/^{:proxies \[/&{:name "spread" :per-datagram true :listen {:interfaces ["front"] :address "192.0.2.80" :port 53 :protocols [:udp]}\
@@ -169,13 +169,14 @@ kill -USR1 "$cross" || true
 wait "$cross" || status=$?
 echo "across families: $(tail -n 1 "$work/cross.log")"
 
-# Starts clients.py in the background, and waits until it is connected: connect NAME KIND PORT. Its process id is then in $!.
+# Starts clients.py in the background, and waits until it is connected. Its pid is then in $!.
+# Usage: connect NAME KIND PORT
 connect() {
 	nsenter --net=/run/netns/weirmix-client python3 "$here/clients.py" "$2" 192.0.2.80 "$3" >"$work/$1.log" 2>&1 &
 	processes+=($!)
 	await "the client '$1' is connected" grep -q connected "$work/$1.log"
 }
-# Lets a client of the kind "hold" use its connections again: resume NAME PROCESS.
+# Signals a "hold" client to use its idle connections again, and waits until it exits. Usage: resume NAME PID
 resume() {
 	kill -USR1 "$2" || true
 	wait "$2" || status=$?
@@ -186,20 +187,20 @@ for host in old new; do
 done
 connect quiet hold 81
 quiet=$!
-await "the node of this revision holds the quiet connections of the earlier one" metric new lb_cluster_conntrack_sync "== 5"
+await "the node of this revision has replicas of the earlier node's quiet connections" metric new lb_cluster_conntrack_sync "== 5"
 lead new
 connect routed hold 82
 routed=$!
 replicas=5
 [[ $expected == replicated ]] || replicas=0
 await "connections from the source network are $expected" metric new lb_unprotected_connections "== 5 - $replicas"
-await "the earlier node holds $replicas of them" metric old lb_cluster_conntrack_sync "== $replicas"
+await "the earlier node has $replicas replicas of these connections" metric old lb_cluster_conntrack_sync "== $replicas"
 for prefix in 10.77.9.2 10.77.9.0/28; do
 	await "$prefix is passed to BIRD" grep -q "the source prefix $prefix.* is announced" "$work/new.log"
 done
 in_host client python3 "$here/clients.py" datagrams 192.0.2.80 53 || status=$?
 connect idle idle 81
-await "the earlier node holds the idle connection, but no datagram" metric old lb_cluster_conntrack_sync "== $replicas + 1"
+await "the earlier node has a replica of the idle connection, but none of the datagrams" metric old lb_cluster_conntrack_sync "== $replicas + 1"
 await "the idle connection is reset" grep "was reset" "$work/idle.log"
 await "the earlier node has dropped its replica" metric old lb_cluster_conntrack_sync "== $replicas"
 # The quiet connections are older than the idle one, but their idle time starts only when the node with :on-idle takes them over.

@@ -27,7 +27,7 @@ public record Configuration(
         notes = List.copyOf(notes);
     }
 
-    /** Returns a copy for the configuration that would really be served, with more warnings and notes. */
+    /** Returns a copy that has {@code served} as its configuration, and the additional warnings and notes. */
     public Configuration with(Desired served, List<String> moreWarnings, List<String> moreNotes) {
         return new Configuration(
                 served,

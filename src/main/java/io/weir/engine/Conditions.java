@@ -90,7 +90,7 @@ public record Conditions(
         return new Conditions(health, forced, circuits, drains, backSince, balances, other);
     }
 
-    /** Returns the targets whose values differ, in order. */
+    /** Returns the targets whose values differ between the two maps, sorted. */
     public static <V> Iterable<ProxyTarget> differing(Map<ProxyTarget, V> before, Map<ProxyTarget, V> after) {
         if (before == after) {
             return List.of();

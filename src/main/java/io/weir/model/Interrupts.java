@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.model;
 
-/** Makes blocking calls for methods that cannot throw {@link InterruptedException}, such as {@code close}. */
+/** Wraps blocking calls for callers that cannot throw {@link InterruptedException}, such as {@code close}. */
 public final class Interrupts {
 
     public interface Wait {

@@ -238,7 +238,7 @@ public record Settings(
         return changed(copy -> copy.guards = other);
     }
 
-    /** A mutable copy of the components, so that a {@code with} method names only the one that it changes. */
+    /** A mutable copy of the record's components. With it, a {@code with} method sets only the changed component. */
     private final class Copy {
         boolean statsEnabled = Settings.this.statsEnabled;
         Timeouts timeouts = Settings.this.timeouts;

@@ -17,8 +17,9 @@ public final class SourceNetworks {
     private SourceNetworks() {}
 
     /**
-     * Returns why a proxy's connections from this source address can be lost with BGP. The address must belong to one
-     * node, and replies to it must reach the other nodes when that node is gone.
+     * Returns a warning if a proxy's connections from this source address can be lost in a BGP cluster. They are safe
+     * only if the address belongs to a single node, and replies to the address reach the other nodes when that node
+     * fails.
      */
     public static Optional<String> risk(IpAddress address, Proxy proxy, Settings settings) {
         if (proxy.sourceAddresses(settings).stream().noneMatch(listed -> listed.family() == address.family())) {

@@ -15,7 +15,7 @@ public interface Balancer extends AutoCloseable {
      */
     void awaitPeers(int alive);
 
-    /** Removes the state that a power failure erases, but that the removal of the host's network namespace does not. */
+    /** Simulates a power failure for the state that survives the deletion of the host's network namespace. */
     default void loseKernelState() {}
 
     /** The ids of the load balancer's processes. */

@@ -215,8 +215,9 @@ public final class WeirBalancer implements Balancer {
     }
 
     /**
-     * Removes the pins and the files in /run. Closing sockets keep a removed namespace alive for minutes, so the pinned
-     * links would stay attached to its loopback interface, and the node would refuse to start in the new namespace.
+     * Removes the pins and the files in /run. Sockets that are still closing keep a deleted namespace alive for
+     * minutes. The pinned links would stay attached to its loopback interface, and the node would refuse to start in
+     * the new namespace.
      */
     @Override
     public void loseKernelState() {

@@ -40,7 +40,10 @@ class ServersOnNodesTest {
     private static final Service NAT = new Service(VIP, 83, 9083, ":mode :nat");
     private static final Service DIRECT = new Service(DIRECT_VIP, 84, 84, ":mode :dsr");
 
-    /** Each node uses its own address as the source, as with BGP. After a move, a server gets packets from itself. */
+    /**
+     * Each node uses its own address as the source address, as with BGP. After the VIP moves, a server therefore
+     * receives packets whose source address belongs to its own host.
+     */
     private static final Service CROSS_FAMILY =
             new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");
 

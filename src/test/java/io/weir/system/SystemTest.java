@@ -46,7 +46,7 @@ class SystemTest {
 
     private static final Path ROOT = Path.of(System.getProperty("weir.root", "."));
 
-    /** Maps each seed to the sets of features that it is meant to cover. One of its services has each whole set. */
+    /** The feature combinations that each seed must cover. Each combination must occur within a single service. */
     private static final Map<Long, List<Set<Feature>>> SEEDS = Map.of(
             4L,
             List.of(
@@ -67,7 +67,7 @@ class SystemTest {
     void the_invariants_hold_in_each_network_topology() {
         SEEDS.forEach((seed, sets) ->
                 sets.forEach(features -> assertThat(Scenario.of(seed).services())
-                        .as("seed %d has another scenario now: choose one with %s", seed, sets)
+                        .as("the scenario of seed %d has changed: choose a seed that covers %s", seed, sets)
                         .anyMatch(service -> service.features().containsAll(features))));
 
         // Run the scenarios in parallel, because they spend most of their time waiting.

@@ -78,7 +78,7 @@ final class DetachCommand extends Subcommand {
         errors.forEach(this::note);
         refuseIf(
                 !errors.isEmpty() && found.equals(Settings.DEFAULT.pinPath()),
-                file + " has errors, so its pin path is unknown: name it, as in --pin-path " + found);
+                file + " has errors, so its pin path is unknown: specify it, for example --pin-path " + found);
         return found;
     }
 }

@@ -122,7 +122,7 @@ final class CheckOptionKeys {
             if (keys.has(name) && !allowedTypes.contains(type)) {
                 keys.refuse(
                         name,
-                        "a check of :type :" + Keyword.nameOf(type) + " has none: write :type "
+                        "a check of :type :" + Keyword.nameOf(type) + " does not use this key: write :type "
                                 + allowedTypes.stream()
                                         .map(other -> ":" + Keyword.nameOf(other))
                                         .collect(Collectors.joining(" or ")));

@@ -325,7 +325,7 @@ public final class IneffectiveSettings {
             if (!(lines.at(Paths.key(check, key)) instanceof Edn.Nil)) {
                 warn(
                         Paths.key(check, key),
-                        "a check of :type :" + Keyword.nameOf(type) + " has none: write :type :http");
+                        "a check of :type :" + Keyword.nameOf(type) + " does not use this key: write :type :http");
             }
         }
     }

@@ -18,7 +18,10 @@ public interface Network {
     /** The interface by which packets to an address leave; empty if there is no route, or if the address is this host's. */
     Optional<String> interfaceTo(IpAddress address);
 
-    /** The interface that leads to a target: its zone, or else the interface of the route to it. */
+    /**
+     * Returns the outgoing interface for a target: the target's IPv6 zone if it has one, otherwise the interface
+     * from the routing table.
+     */
     default Optional<String> interfaceTo(Endpoint target) {
         return target.zone().or(() -> interfaceTo(target.address()));
     }

@@ -69,7 +69,7 @@ public final class BpfObjects implements AutoCloseable {
     private static final Set<Integer> TEMPORARY_ERRORS = Set.of(Errno.EAGAIN, Errno.ENOMEM, Errno.EBUSY);
     private static final long FIRST_PAUSE_NANOS = 1_000_000L;
 
-    /** The attempts to arm the expiry timer. The pause doubles each time, so together they take two seconds. */
+    /** How often to try to arm the expiry timer. The pause doubles each time, so all attempts take two seconds. */
     static final int TIMER_ATTEMPTS = 12;
 
     private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();

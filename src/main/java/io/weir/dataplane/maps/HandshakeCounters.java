@@ -32,7 +32,10 @@ final class HandshakeCounters {
         }
     }
 
-    /** Adds the proxies that have no slot. Call this last: it skips the large hash map if each proxy found a slot. */
+    /**
+     * Adds the handshakes of proxies that have no slot. Call this after {@link #addSlots}, because it reads the large
+     * hash map only if all slots of some target are in use.
+     */
     void addProxiesWithoutSlot(Function<String, BpfMap> maps) {
         if (!hasFullSlots) {
             return;

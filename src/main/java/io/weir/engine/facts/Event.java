@@ -146,7 +146,8 @@ public sealed interface Event {
      * Counters of the data path, which the engine reads periodically.
      *
      * @param tallies the counters of each target
-     * @param samples each proxy's connections to each target since the previous reading; absent if there were none
+     * @param samples the handshake counts since the previous reading, by proxy and target. A target with no
+     *     handshakes may have no entry.
      * @param remaining the number of connections that each draining target still has
      */
     record Counted(Map<Endpoint, Tally> tallies, Map<ProxyTarget, Sample> samples, Map<ProxyTarget, Long> remaining)

@@ -11,7 +11,7 @@ public interface TargetCounters {
 
     TargetCounters NONE = targets -> Map.of();
 
-    /** @param byProxy each proxy's part of the handshake counters, by proxy id; a proxy without any may be absent */
+    /** @param byProxy the handshake counters by proxy id; a proxy with no handshakes may have no entry */
     record Reading(Tally total, Map<Integer, Tally> byProxy) {
 
         public Tally of(int proxy) {

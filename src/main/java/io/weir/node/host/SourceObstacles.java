@@ -168,7 +168,10 @@ record SourceObstacles(
                 .flatMap(lines -> lines.map(Finding::warning));
     }
 
-    /** Warns if the hosts of one of this host's networks would not send their packets for the address to a router. */
+    /**
+     * Warns if the address's source network overlaps a directly connected network. Hosts on that network would send
+     * their replies directly instead of through a router.
+     */
     private Optional<String> overlap(IpAddress address) {
         return host.networks().stream()
                 .filter(link -> !link.equals(Cidr.of(link.address())))

@@ -302,7 +302,7 @@ final class Explainer {
                 : "; packets are translated from IPv4 to IPv6";
     }
 
-    /** Adds what happens to a large datagram, to an idle connection, and when the connection's node dies. */
+    /** Adds the steps that describe fragmentation, the idle timeout and the failure of the connection's node. */
     private void addLaterEvents(Proxy proxy) {
         Settings settings = snapshot.settings().orElseThrow();
         if (question.protocol() == Protocol.UDP
@@ -334,7 +334,7 @@ final class Explainer {
             case CLIENT -> "by the hash of the client's address";
             case STORED -> "where this client is stored";
             case TURN -> "which is next in the round robin" + (isPerDatagram ? "; each datagram advances it" : "");
-            case DATAGRAM -> "which gets the next datagram; a counter scatters the datagrams by weight";
+            case DATAGRAM -> "which gets the next datagram; datagrams are distributed by weight";
             case RECORD -> "which the last connection from this port used";
             case LOAD -> "which has the fewest connections for its weight now";
         };

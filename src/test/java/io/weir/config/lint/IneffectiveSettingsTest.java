@@ -84,7 +84,7 @@ final class IneffectiveSettingsTest {
 
         assertThat(ConfigFile.read(config.formatted(""), "web.edn").warnings())
                 .containsExactly(
-                        "web.edn:2: proxies[0].default-target.health-check.path: a check of :type :tcp has none:"
+                        "web.edn:2: proxies[0].default-target.health-check.path: a check of :type :tcp does not use this key:"
                                 + " write :type :http");
         assertThat(ConfigFile.read(config.formatted(":type :http"), "web.edn").warnings())
                 .isEmpty();

@@ -33,7 +33,7 @@ class ExplainerTest {
     private static final String CLIENT = "198.51.100.7";
     private static final String SOURCE = "10.9.0.1";
 
-    /** A node whose one proxy has both families, and two IPv4 targets with connection limits. */
+    /** A node with one dual-stack proxy, which has two IPv4 targets with connection limits. */
     private record Node(String keys, String settings) {
 
         Snapshot snapshot() {
@@ -95,11 +95,11 @@ class ExplainerTest {
     }
 
     @Test
-    void per_datagram_is_explained_by_a_counter_or_by_round_robin() {
+    void per_datagram_is_explained_as_weighted_distribution_or_round_robin() {
         Node node = new Node(PER_DATAGRAM, "");
         assertThat(node.explain("target", UDP, CLIENT, Choice.DATAGRAM, SOURCE))
                 .containsExactly(
-                        "for example 10.0.0.1:80, which gets the next datagram; a counter scatters the datagrams by weight");
+                        "for example 10.0.0.1:80, which gets the next datagram; datagrams are distributed by weight");
         assertThat(node.explain("target", UDP, CLIENT, Choice.TURN, SOURCE))
                 .containsExactly(
                         "for example 10.0.0.1:80, which is next in the round robin; each datagram advances it");
@@ -135,7 +135,7 @@ class ExplainerTest {
     }
 
     @Test
-    void survival_is_not_promised_without_BGP_peers_source_translation_or_replication() {
+    void the_failover_step_appears_only_for_replicated_source_nat_flows_in_a_BGP_cluster() {
         assertThat(new Node(FULL_NAT, CLUSTER + ROUTED).explain("failover", TCP))
                 .isEmpty();
         assertThat(new Node(FULL_NAT, BGP + ROUTED).explain("failover", TCP)).isEmpty();
