@@ -132,7 +132,7 @@ public record Proxy(
                 || option(ProxyOption.HEALTH_CHECK).isPresent();
     }
 
-    /** Returns this proxy's circuit breaker, or else that of the settings. The default one is disabled. */
+    /** Returns the proxy's circuit breaker, falling back to the settings and then to the disabled default. */
     public CircuitBreaker circuitBreaker(Settings settings) {
         return circuitBreaker().or(settings.control()::circuitBreaker).orElse(CircuitBreaker.DEFAULT);
     }

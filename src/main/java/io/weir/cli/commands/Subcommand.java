@@ -22,7 +22,7 @@ abstract class Subcommand implements Callable<Integer> {
     @Mixin
     final CommonOptions common = new CommonOptions();
 
-    /** The options that {@code weir} itself has too. */
+    /** The options that both the top-level {@code weir} command and its subcommands accept. */
     static final class CommonOptions {
 
         @Option(
