@@ -68,6 +68,8 @@ final class PeriodicCounts {
         long next = Long.MAX_VALUE;
         if (wantsCircuits(state, desired)) {
             next = Math.min(next, circuitsAt);
+        } else {
+            previous = Map.of(); // errors from before a circuit breaker was enabled must not open it
         }
         if (wantsDrains(state)) {
             next = Math.min(next, drainsAt);
@@ -89,9 +91,6 @@ final class PeriodicCounts {
             return Optional.empty();
         }
         Desired desired = state.desired().get();
-        if (!wantsCircuits(state, desired)) {
-            previous = Map.of(); // errors from before a circuit breaker was enabled must not open it
-        }
         boolean circuits = wantsCircuits(state, desired) && circuitsAt <= now;
         boolean drains = wantsDrains(state) && drainsAt <= now;
 

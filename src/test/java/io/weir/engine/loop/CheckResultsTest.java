@@ -295,6 +295,25 @@ class CheckResultsTest {
         assertThat(weights()).containsExactly(0, 100);
     }
 
+    @Test
+    void errors_while_the_circuit_breaker_is_disabled_do_not_open_a_circuit_later() {
+        withBreaker();
+        int index = targets().getFirst().index();
+        rig.tallies.put(index, new Tally(0, 0, 0, 0, 0, 0));
+        rig.pass(1_000);
+        healthy("web: eth0 80" + TWO);
+        rig.tallies.put(index, new Tally(0, 20, 0, 20, 0, 0));
+        rig.pass(1_000);
+
+        withBreaker();
+        rig.pass(1_000);
+        assertThat(weights()).containsExactly(50, 50);
+
+        rig.tallies.put(index, new Tally(0, 40, 0, 40, 0, 0));
+        rig.pass(1_000);
+        assertThat(weights()).containsExactly(0, 100);
+    }
+
     private void healthy(String proxy) {
         rig.apply(CHECKED, proxy);
         found(1, Status.HEALTHY, "");
