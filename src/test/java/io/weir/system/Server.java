@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /**
  * One backend server of a test service.
@@ -64,11 +65,11 @@ final class Server implements AutoCloseable {
     void listen(Host host) {
         for (int port : service.serverPorts()) {
             ServerSocket listener = host.in(() -> new ServerSocket(port, service.has(SMALL_BACKLOG) ? 4 : 128));
-            serve(listener, () -> accept(listener));
+            serve(listener, listener::isClosed, () -> accept(listener));
             for (Family family : service.has(UDP) ? service.targetFamilies() : List.<Family>of()) {
                 Address own = service.has(DSR) ? service.vip() : service.server(number);
                 DatagramSocket socket = host.in(() -> new DatagramSocket(port, own.inet(family)));
-                serve(socket, () -> answer(socket));
+                serve(socket, socket::isClosed, () -> answer(socket));
             }
         }
     }
@@ -77,15 +78,19 @@ final class Server implements AutoCloseable {
         void run() throws IOException;
     }
 
-    private void serve(Closeable listener, Step step) {
+    /** Repeats the step until the socket is closed. Like a real server, it logs a failed call and goes on. */
+    private void serve(Closeable listener, BooleanSupplier isClosed, Step step) {
         listeners.add(listener);
         acceptors.add(Thread.startVirtualThread(() -> {
-            try {
-                while (true) {
+            while (!isClosed.getAsBoolean()) {
+                try {
                     step.run();
+                } catch (IOException failed) {
+                    if (!isClosed.getAsBoolean()) {
+                        history.log(
+                                "%s: server %d failed to serve a client: %s".formatted(service.name(), number, failed));
+                    }
                 }
-            } catch (IOException closed) {
-                // the server has stopped listening
             }
         }));
     }
