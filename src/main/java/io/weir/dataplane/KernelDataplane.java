@@ -111,7 +111,10 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
             shareSourcePorts(0, 1);
         }
         if (tables.settings().hasRouteInterface()) {
-            tables.read(Map.of()).services().values().forEach(host::note);
+            for (Image.Service adopted : tables.read(Map.of()).services().values()) {
+                host.note(adopted);
+                sourceNat.noteFamilies(adopted.options());
+            }
             sourceNat.startRouting();
         }
         if (tables.settings().hasPortIndex()) {

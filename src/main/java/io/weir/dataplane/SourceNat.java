@@ -73,11 +73,16 @@ final class SourceNat {
         this.sysctls = new Sysctls(record);
     }
 
-    synchronized void prepareFor(ServiceOptions options) {
+    /** After a restart, call this for each adopted listener before routing starts, or local targets lose their source. */
+    synchronized void noteFamilies(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {
             crossesFamilies = true;
             route(targets);
         }
+    }
+
+    synchronized void prepareFor(ServiceOptions options) {
+        noteFamilies(options);
         if (options.has(ServiceOptions.Flag.FULL_NAT) || options.has(ServiceOptions.Flag.HAIRPIN)) {
             start();
         } else if (options.has(ServiceOptions.Flag.DSR)) {

@@ -33,6 +33,7 @@ class LocalClientsTest {
     private static final int SERVED = Site.SERVER_PORT;
 
     private static Office office;
+    private static Program node;
 
     @BeforeAll
     static void build() {
@@ -45,7 +46,7 @@ class LocalClientsTest {
                 .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, SERVED)));
         // Do not configure a loopback target yet. Weir changes sysctls for such a target, and those changes could hide
         // bugs from the tests that need no loopback target.
-        office.run(
+        node = office.run(
                 everywhere(80, Office.FAR.both(), FULL)
                         + everywhere(83, Office.FAR.both(), ":hairpin true :local-clients true")
                         + everywhere(85, Office.FAR.both(), ":mode :full-nat")
@@ -114,13 +115,19 @@ class LocalClientsTest {
     @Test
     @Order(7)
     void a_target_on_this_host_serves_clients_of_the_other_family_without_a_listed_source_address() throws IOException {
+        office.weir.reload(office.configuration(crossingToThisHost(), ""));
+        assertLocalTargetsServeTheOtherFamily();
+    }
+
+    private static String crossingToThisHost() {
         String crossing = FULL + " :cross-family true";
-        office.weir.reload(office.configuration(
-                everywhere(91, List.of(LOOPBACK.v4()), crossing)
-                        + everywhere(92, List.of(LOOPBACK.v6()), crossing)
-                        + everywhere(93, List.of(Office.BALANCER.v4()), crossing)
-                        + everywhere(94, List.of(Office.BALANCER.v6()), crossing),
-                ""));
+        return everywhere(91, List.of(LOOPBACK.v4()), crossing)
+                + everywhere(92, List.of(LOOPBACK.v6()), crossing)
+                + everywhere(93, List.of(Office.BALANCER.v4()), crossing)
+                + everywhere(94, List.of(Office.BALANCER.v6()), crossing);
+    }
+
+    private static void assertLocalTargetsServeTheOtherFamily() throws IOException {
         for (int port = 91; port <= 94; port++) {
             assertServed(Office.BALANCER, port, "lb");
             String otherFamily = port % 2 == 1 ? Office.BALANCER.v6() : Office.BALANCER.v4();
@@ -133,8 +140,17 @@ class LocalClientsTest {
         }
     }
 
+    /** The previous test has left its configuration in place. */
     @Test
     @Order(8)
+    void a_target_on_this_host_still_serves_clients_of_the_other_family_after_a_restart() throws IOException {
+        node.kill();
+        node = office.run(crossingToThisHost(), "");
+        assertLocalTargetsServeTheOtherFamily();
+    }
+
+    @Test
+    @Order(9)
     void local_clients_reach_remote_targets_of_the_other_family() throws Exception {
         String across = FULL + " :cross-family true";
         Tenant.start(office.far, "far", SniSite.EXACT_PORT);
