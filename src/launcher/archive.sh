@@ -62,6 +62,8 @@ record_node() {
     kill -TERM "$NODE" 2>/dev/null || true
     wait "$NODE" || true
     NODE=
+    # In the host's network namespace, detach would see the VIPs of a real node and refuse to work.
+    TRAINED=(unshare --net "${TRAINED[@]}")
     record_command detach --pin-path "$PINS" && return "$status"
 }
 
