@@ -269,7 +269,9 @@ final class Explainer {
                                 + (proxy.flatMap(status -> status.proxy().directReturn())
                                                 .isPresent()
                                         ? "must have " + question.vip().address() + " to reply directly"
-                                        : "must reply through this host")));
+                                        : prediction.reason().equals(Optional.of("local_target"))
+                                                ? "runs on this host"
+                                                : "must reply through this host")));
         step(
                 "next hop",
                 prediction
