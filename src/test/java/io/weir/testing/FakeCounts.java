@@ -23,6 +23,11 @@ public final class FakeCounts implements DataPathCounts {
         targets.put(index, traffic(active, packets));
     }
 
+    /** Sets the counters of a target with one connection, of which only the replies pass through the node. */
+    public void putReplies(int index, long packets) {
+        targets.put(index, new Traffic(1, new Volume(0, 0), new Volume(packets, packets * 100)));
+    }
+
     /** Sets the counters for the traffic between one proxy and one target. */
     public void put(int proxy, int index, long active, long packets) {
         byProxy.put(new Place(proxy, index), traffic(active, packets));

@@ -14,8 +14,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 
 /**
  * Detects traffic for a VIP that passes through this node although another node has the VIP. This happens after a split
@@ -50,7 +52,11 @@ public final class BackupTraffic {
         boolean hasSettled = roles.values().stream().allMatch(role -> Math.abs(now - role.since()) >= SETTLING_MS);
         Map<Integer, IpAddress> foreign = hasSettled ? foreignVips(snapshot, roles, host) : Map.of();
         if (!foreign.isEmpty()) {
-            busy(foreign).forEach(vip -> lastTraffic.put(vip, now));
+            IntPredicate isLocal =
+                    index -> Optional.ofNullable(snapshot.targets().get(index))
+                            .filter(target -> host.has(target.address()))
+                            .isPresent();
+            busy(foreign, isLocal).forEach(vip -> lastTraffic.put(vip, now));
         }
         watched = foreign.keySet();
         lastTraffic.keySet().retainAll(new HashSet<>(foreign.values()));
@@ -90,9 +96,10 @@ public final class BackupTraffic {
 
     /**
      * Returns the VIPs of other nodes that had traffic here since the last poll. Packets are counted per target, not
-     * per VIP. If a target also serves one of this node's VIPs, its packet count is ambiguous and is ignored.
+     * per VIP. If a target also serves one of this node's VIPs, its packet count is ambiguous and is ignored. The
+     * replies of a target on this host are ignored too, because they pass through this node even if it is the backup.
      */
-    private Set<IpAddress> busy(Map<Integer, IpAddress> foreign) {
+    private Set<IpAddress> busy(Map<Integer, IpAddress> foreign, IntPredicate isLocal) {
         Map<Place, Connections> connections = counts.connections();
         Set<Integer> targets = new HashSet<>();
         Set<Integer> shared = new HashSet<>();
@@ -107,7 +114,9 @@ public final class BackupTraffic {
         Map<Integer, Long> packetsNow = new HashMap<>();
         counts.targets(targets)
                 .forEach((target, traffic) -> packetsNow.put(
-                        target, traffic.forward().packets() + traffic.reverse().packets()));
+                        target,
+                        traffic.forward().packets()
+                                + (isLocal.test(target) ? 0 : traffic.reverse().packets())));
         Map<Place, Long> openedNow = new HashMap<>();
         Set<IpAddress> busy = new HashSet<>();
         connections.forEach((place, count) -> {

@@ -40,6 +40,23 @@ class BackupTrafficTest {
     }
 
     @Test
+    void replies_on_a_vrrp_backup_are_reported_only_if_their_target_is_on_another_host() {
+        assertThat(outagesAfterRepliesOf(Hosts.OWN)).isEmpty();
+        assertThat(outagesAfterRepliesOf("10.0.0.1")).hasSize(1);
+    }
+
+    private List<Outage> outagesAfterRepliesOf(String target) {
+        BackupTraffic watcher = new BackupTraffic(counts);
+        List<Outage> outages = List.of();
+        counts.connect(0, 0, 1, 1);
+        for (int second = 10; second <= 12; second++) {
+            counts.putReplies(0, second);
+            outages = watcher.find(Hosts.node("", target), roles, Hosts.host(), second * 1000L);
+        }
+        return outages;
+    }
+
+    @Test
     void new_connections_on_a_vrrp_backup_are_reported_until_the_node_becomes_master() {
         at(10);
         counts.connect(1, TARGET, 1, 0);
