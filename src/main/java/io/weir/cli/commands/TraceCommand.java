@@ -156,9 +156,11 @@ final class TraceCommand extends NodeCommand {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
         // Unchanged IP addresses mean direct server return, which rewrites only the MAC, so print the target instead.
-        // This does not hold for ICMP errors, which can be forwarded unchanged to the client too.
+        // This does not hold for ICMP errors, which can be forwarded unchanged to the client too. Nor does it
+        // hold for a packet that is fragmented, because only its fragments are translated.
         if (out.equals(in)
                 && packet.verdict().equals("forwarded")
+                && !packet.reason().equals(Optional.of("fragmented"))
                 && !packet.in().icmp()) {
             out = "to " + packet.target().orElse("-");
         }

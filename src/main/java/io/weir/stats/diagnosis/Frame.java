@@ -14,6 +14,7 @@ public final class Frame {
     private static final int ETHERNET = 14;
     private static final int IPV4 = 0x0800;
     private static final int IPV6 = 0x86dd;
+    private static final int IPV6_FRAGMENT = 44;
     private static final String TCP_FLAGS = "FSRP.";
 
     private final byte[] head;
@@ -69,7 +70,13 @@ public final class Frame {
         int payload = at + (isV4 ? Math.max(5, octet(at) & 15) * 4 : 40);
         int end = isV4 ? at + word(at + 2) : payload + word(at + 4);
         String hosts = source + " > " + destination;
-        if (isV4 && (word(at + 6) & 0x1fff) != 0) {
+        int fragmentOffset = isV4 ? word(at + 6) & 0x1fff : 0;
+        if (!isV4 && protocol == IPV6_FRAGMENT) {
+            protocol = octet(payload);
+            fragmentOffset = word(payload + 2) >> 3;
+            payload += 8;
+        }
+        if (fragmentOffset != 0) {
             return hosts + " fragment";
         }
         return switch (protocol) {

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.stats.diagnosis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.IpAddress;
+import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Test;
+
+class FrameTest {
+
+    @Test
+    void the_first_ipv6_fragment_shows_its_ports_and_a_later_one_shows_none() {
+        assertThat(fragmentAt(0)).isEqualTo("[2001:db8::9]:4000 > [2001:db8::80]:53 udp 16 B");
+        assertThat(fragmentAt(1448)).isEqualTo("2001:db8::9 > 2001:db8::80 fragment");
+    }
+
+    /** Describes a fragment with 24 bytes of a UDP datagram. More fragments follow it. */
+    private static String fragmentAt(int offset) {
+        ByteBuffer frame = ByteBuffer.allocate(14 + 40 + 8 + 24).position(12);
+        frame.putChar((char) 0x86dd);
+        frame.putInt(6 << 28).putChar((char) (8 + 24)).put((byte) 44).put((byte) 64);
+        frame.put(IpAddress.parse("2001:db8::9").bytes())
+                .put(IpAddress.parse("2001:db8::80").bytes());
+        frame.put((byte) 17).put((byte) 0).putChar((char) (offset | 1)).putInt(7);
+        frame.putChar((char) 4000).putChar((char) 53);
+        return new Frame(frame.array(), frame.capacity()).text();
+    }
+}
