@@ -133,14 +133,21 @@ class EventsTest {
         try (Reader reader = new Reader("?kinds=weights")) {
             force(false);
             force(true);
-            // Each weight event comes after the health event that caused it. So after two weight events, both health
-            // events have been stored.
             reader.event();
             reader.event();
         }
-        JsonNode recent = Rig.json(rig.get("/api/v1/events/recent"));
-        assertThat(recent.valueStream().map(event -> event.path("state").asText()))
+        assertThat(recentEvents(2)
+                        .valueStream()
+                        .map(event -> event.path("state").asText()))
                 .containsExactly("healthy", "unhealthy");
+    }
+
+    /** Waits for at least this many recent events. Their own thread records them, so a stream may have them first. */
+    private JsonNode recentEvents(int count) {
+        Await.until(
+                count + " events are recorded",
+                () -> Rig.json(rig.get("/api/v1/events/recent")).size() >= count);
+        return Rig.json(rig.get("/api/v1/events/recent"));
     }
 
     @Test
@@ -157,8 +164,7 @@ class EventsTest {
             assertThat(suspected.path("detail").asText()).isEqualTo("lb-2");
             assertThat(suspected.path("node-detail").isNull()).isTrue();
         }
-        assertThat(Rig.json(rig.get("/api/v1/events/recent")).findValuesAsText("type"))
-                .containsExactly("node-suspect", "vip-master");
+        assertThat(recentEvents(2).findValuesAsText("type")).containsExactly("node-suspect", "vip-master");
     }
 
     @Test
