@@ -216,10 +216,22 @@ final class Network {
         return net == Address.BACK ? "eth1" : "eth0";
     }
 
-    /** Deletes the links between a node and the switches. */
+    /** Disconnects a node from the switches. */
     void unplug(int node) {
-        fabric.run(Stream.of("set %s down", "delete %s")
-                .flatMap(step -> nets().stream().map(net -> "ip link " + step.formatted("lb" + node + "-" + net)))
+        changeLinks(node, "ip link set %s down");
+    }
+
+    /**
+     * Deletes the links of a node that is unplugged. Close the node's server sockets first: an idle socket can keep a
+     * cached route to the device, and the kernel then waits for that socket before it finishes the deletion.
+     */
+    void deleteLinks(int node) {
+        changeLinks(node, "ip link delete %s");
+    }
+
+    private void changeLinks(int node, String command) {
+        fabric.run(nets().stream()
+                .map(net -> command.formatted("lb" + node + "-" + net))
                 .collect(Collectors.joining("\n")));
     }
 

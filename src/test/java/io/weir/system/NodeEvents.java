@@ -89,6 +89,7 @@ record NodeEvents(Site site, History history) {
             site.steering.leave(node);
         });
         hosted.forEach(service -> site.server(service, node.index).close());
+        site.network.deleteLinks(node.index);
         lost.end();
         history.log("the VIPs are on the other nodes");
         hosted.forEach(service -> new Pools(site).awaitUnhealthy(service, node.index));
