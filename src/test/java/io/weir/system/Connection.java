@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * One TCP connection or UDP flow: what the test intends to do, and what the sockets at both ends observed. Times are in
@@ -131,6 +132,9 @@ final class Connection {
 
     /** Maps the number of each server to the source of the latest datagram that it got from this flow. */
     final Map<Integer, InetSocketAddress> datagramSources = new ConcurrentHashMap<>();
+
+    /** How many of this flow's datagrams the servers have received. It shows in which direction one was lost. */
+    final AtomicInteger datagramsReceived = new AtomicInteger();
 
     /** Describes any corrupted bytes that were received. Corruption fails the test even during a fault. */
     volatile Optional<String> corruption = Optional.empty();

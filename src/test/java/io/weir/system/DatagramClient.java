@@ -96,6 +96,7 @@ final class DatagramClient implements Runnable {
         boolean mayLearnMtu = sendsLargeDatagrams()
                 && flow.plan.family() == Address.Family.V6
                 && flow.plan.service().has(Feature.CLIENTS_ON_NODES);
+        int receivedBefore = flow.datagramsReceived.get();
         for (int tries = flow.plan.isDenied() ? 1 : TRIES; ; tries--) {
             try {
                 socket.send(new DatagramPacket(question, question.length));
@@ -106,6 +107,10 @@ final class DatagramClient implements Runnable {
                 return server;
             } catch (SocketTimeoutException | PortUnreachableException lost) {
                 if (tries == 1) {
+                    if (!flow.plan.isDenied()) {
+                        history.log("the request of %d bytes from port %d got no answer; servers received it %d times"
+                                .formatted(question.length, flow.id, flow.datagramsReceived.get() - receivedBefore));
+                    }
                     throw lost;
                 }
             } catch (SocketException tooBig) {

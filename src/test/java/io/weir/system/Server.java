@@ -176,6 +176,7 @@ final class Server implements AutoCloseable {
         DatagramPacket packet = DatagramClient.buffer();
         socket.receive(packet);
         history.connection(ByteBuffer.wrap(packet.getData()).getChar()).ifPresent(flow -> {
+            flow.datagramsReceived.incrementAndGet();
             flow.datagramSources.put(number, (InetSocketAddress) packet.getSocketAddress());
             if (flow.server == Connection.NO_SERVER) {
                 flow.peer = Optional.of((InetSocketAddress) packet.getSocketAddress());
