@@ -40,7 +40,7 @@ public final class RoutedCluster implements AutoCloseable {
 
     /** The router configuration from the manual. */
     private static final Path ROUTER =
-            Path.of(System.getProperty("weir.root", "."), "cluster-config", "bird-router.conf");
+            Path.of(System.getProperty("weir.root", "."), "cluster-config", "bird-router-full-nat.conf");
 
     private final Rack rack;
     private final Path files;
