@@ -21,6 +21,9 @@ public final class TunnelEnd {
                     || (head[12] != 0x86 && head[13] != 0))
                     return 0;
                 int v6 = head[12] == 0x86, protocol = v6 ? head[20] : head[23], length = v6 ? 40 : 20;
+                /* A later fragment has no UDP header, and its payload may look like one. */
+                if (!v6 && ((head[20] & 0x1f) || head[21]))
+                    return 0;
                 if (protocol == 17 && (v6 ? head[56] << 8 | head[57] : head[36] << 8 | head[37]) == 6080)
                     length += 8;
                 else if (protocol != 4 && protocol != 41)
