@@ -38,9 +38,11 @@ final class DatagramClient implements Runnable {
     private final History history;
     private final DatagramSocket socket;
     private final Random random;
+    private final boolean isOnNode;
 
-    DatagramClient(Connection flow, Host host, History history) {
+    DatagramClient(Connection flow, Host host, boolean isOnNode, History history) {
         this.flow = flow;
+        this.isOnNode = isOnNode;
         this.history = history;
         this.random = new Random(flow.id);
         this.socket =
@@ -93,9 +95,7 @@ final class DatagramClient implements Runnable {
         ByteBuffer.wrap(question).putChar((char) flow.id);
         // Only the sender may fragment in IPv6. A client on a node sends over the loopback interface, whose MTU is
         // large, so its socket reports one ICMP error before the kernel knows the path MTU.
-        boolean mayLearnMtu = sendsLargeDatagrams()
-                && flow.plan.family() == Address.Family.V6
-                && flow.plan.service().has(Feature.CLIENTS_ON_NODES);
+        boolean mayLearnMtu = isOnNode && sendsLargeDatagrams() && flow.plan.family() == Address.Family.V6;
         int receivedBefore = flow.datagramsReceived.get();
         for (int tries = flow.plan.isDenied() ? 1 : TRIES; ; tries--) {
             try {

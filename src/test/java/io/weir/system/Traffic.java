@@ -181,15 +181,15 @@ final class Traffic implements AutoCloseable {
     synchronized Optional<Prepared> prepare(Plan plan) {
         Connection connection = new Connection(plan, nextPort++, site.history.now());
         Host host = host(plan.client());
+        boolean isOnNode = site.nodeOf(plan.client()).isPresent();
         try {
             Runnable client = plan.kind() == Kind.UDP
-                    ? new DatagramClient(connection, host, site.history)
+                    ? new DatagramClient(connection, host, isOnNode, site.history)
                     : new Client(connection, host, site.history);
             site.history.add(connection);
             return Optional.of(new Prepared(connection, client));
         } catch (IllegalStateException failed) {
-            if (failed.getCause() instanceof BindException
-                    && site.nodeOf(plan.client()).isPresent()) {
+            if (failed.getCause() instanceof BindException && isOnNode) {
                 return Optional.empty();
             }
             throw failed;
