@@ -21,8 +21,10 @@ import static io.weir.system.Feature.ONE_SWITCH;
 import static io.weir.system.Feature.PER_DATAGRAM;
 import static io.weir.system.Feature.POWER_OFF;
 import static io.weir.system.Feature.PROXY_V1;
+import static io.weir.system.Feature.RELOAD;
 import static io.weir.system.Feature.RESET_IDLE;
 import static io.weir.system.Feature.RESET_UNHEALTHY;
+import static io.weir.system.Feature.SERVERS_ON_NODES;
 import static io.weir.system.Feature.SERVER_STOPS_LISTENING;
 import static io.weir.system.Feature.SMALL_BACKLOG;
 import static io.weir.system.Feature.SOURCE_NETWORKS;
@@ -48,9 +50,10 @@ class SystemTest {
 
     /** The feature combinations that each seed must cover. Each combination must occur within a single service. */
     private static final Map<Long, List<Set<Feature>>> SEEDS = Map.of(
-            4L,
+            172_147_006L,
             List.of(
                     Set.of(GATEWAY, PROXY_V1, SMALL_BACKLOG, SYN_COOKIES, DRAIN, STANDBY, MAX_CONNECTIONS, RESET_IDLE),
+                    Set.of(RELOAD, SERVERS_ON_NODES, CROSS_FAMILY),
                     Set.of(LARGE_DATAGRAMS, GUE, DUAL_STACK),
                     Set.of(LARGE_DATAGRAMS, CROSS_FAMILY)),
             22L,
