@@ -27,6 +27,8 @@ public final class Scheduler implements AutoCloseable {
     /** The pause after a failure, so that a failing loop does not use a whole processor. */
     private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
+    private static final Duration NO_DELAY = Duration.ofNanos(1); // the executor refuses 0
+
     public interface Task {
         void run() throws InterruptedException;
     }
@@ -37,36 +39,42 @@ public final class Scheduler implements AutoCloseable {
 
     /** Runs a task now, and {@code delay} after each run. Never interrupts it, as that closes file channels. */
     public Scheduler every(String name, Duration delay, Runnable task) {
-        return add(name, delay, task::run, false);
+        return add(name, delay, RETRY_DELAY, task::run, false);
     }
 
     /** Runs a blocking task over and over, without a delay. {@link #close} interrupts the task. */
     public Scheduler loop(String name, Task task) {
-        return add(name, Duration.ofNanos(1), task, true);
+        return add(name, NO_DELAY, RETRY_DELAY, task, true);
     }
 
-    /** Passes each event of a subscription to a consumer. */
+    /** Passes each event of a subscription to a consumer. A failure does not delay the next event. */
     public <E> Scheduler consume(String name, Subscription<E> events, Consumer<E> consumer) {
-        return loop(name, () -> events.next(Duration.ofMinutes(1)).ifPresent(consumer));
+        return add(
+                name,
+                NO_DELAY,
+                Duration.ZERO,
+                () -> events.next(Duration.ofMinutes(1)).ifPresent(consumer),
+                true);
     }
 
-    private synchronized Scheduler add(String name, Duration delay, Task task, boolean isInterruptible) {
+    private synchronized Scheduler add(
+            String name, Duration delay, Duration retryDelay, Task task, boolean isInterruptible) {
         ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
                 Thread.ofPlatform().name("weir-" + name).daemon().factory());
         LogPause failures = new LogPause(Duration.ofMinutes(1), System::nanoTime);
         Future<?> runs = thread.scheduleWithFixedDelay(
-                () -> run(name, task, failures), 0, delay.toNanos(), TimeUnit.NANOSECONDS);
+                () -> run(name, task, retryDelay, failures), 0, delay.toNanos(), TimeUnit.NANOSECONDS);
         jobs.add(new Job(thread, runs, isInterruptible));
         return this;
     }
 
-    private static void run(String name, Task task, LogPause failures) {
+    private static void run(String name, Task task, Duration retryDelay, LogPause failures) {
         try {
             try {
                 task.run();
             } catch (RuntimeException failed) {
-                failures.write(more -> LOG.warn("background task {} failed and is retried: {}{}", name, failed, more));
-                Thread.sleep(RETRY_DELAY);
+                failures.write(more -> LOG.warn("background task {} failed and runs again{}", name, more, failed));
+                Thread.sleep(retryDelay);
             }
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();

@@ -11,6 +11,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -55,6 +56,20 @@ class SchedulerTest {
         feed.tell("second");
 
         assertThat(received.take() + " " + received.take()).isEqualTo("first second");
+    }
+
+    /** With the pause that follows the failure of other tasks, these events would take 100 s, and the test would time out. */
+    @Test
+    void a_consumer_that_throws_gets_the_next_event_without_a_pause() throws InterruptedException {
+        Feed<Integer> feed = new Feed<>();
+        scheduler.consume("events", feed.subscribe(1000), _ -> {
+            runs.release();
+            throw new IllegalStateException("expected by the test");
+        });
+
+        IntStream.range(0, 1000).forEach(feed::tell);
+
+        runs.acquire(1000);
     }
 
     @Test
