@@ -27,19 +27,18 @@ static __always_inline bool has_datagram_record(struct flow_entry *entry, const 
 }
 
 /*
- * Returns the index of a datagram's target, or -1 if the slow path must decide. If a round robin counter chose the
- * target, sets *turn to that counter.
+ * Returns the index of a datagram's target, or -1 if the slow path must decide. Sets *turn to the round robin counter
+ * that chose the target. The packet is not hashed, because only fragments and persistent routes need the hash.
  */
-static __always_inline int select_datagram_target(struct packet *packet, const struct service *service,
-						  const struct settings *settings, __u64 **turn)
+static __always_inline int select_datagram_target(const struct packet *packet, const struct service *service,
+						  __u64 **turn)
 {
 	struct choice choice;
 
-	if ((service->flags & SERVICE_ACCESS && is_denied(packet, (struct service *)service)) ||
-	    select_slot(packet, service, settings, &choice))
+	if (select_group(packet, service, &choice))
 		return -1;
 	*turn = datagram_counter(packet, service, &choice);
-	return datagram_target(packet, service, &choice, *turn);
+	return *turn ? datagram_target(packet, service, &choice, *turn) : -1;
 }
 
 static __always_inline void entry_from_datagram(struct flow_entry *entry, const struct packet *packet)
@@ -65,15 +64,13 @@ static __always_inline void prefetch_datagram_record(struct flow_entry *entry, c
 		bucket_prefetch(bucket, entry->home.way, packet->family);
 }
 
-/* Forwards the datagram in scratch->packet in NAT or direct server return. Returns a verdict or SLOW_PATH. */
-static __always_inline int send_datagram(hook_context *context, struct scratch *scratch, const struct service *service,
-					 const struct settings *settings)
+/* Forwards a datagram in NAT or direct server return. Returns a verdict or SLOW_PATH. */
+static __always_inline int send_datagram(hook_context *context, const struct packet *packet, struct flow_entry *entry,
+					 const struct service *service, const struct settings *settings)
 {
 	__u64 *turn = NULL;
-	const int index = select_datagram_target(&scratch->packet, service, settings, &turn);
+	const int index = select_datagram_target(packet, service, &turn);
 	const struct target *target = target_at(index);
-	const struct packet *packet = &scratch->packet;
-	struct flow_entry *entry = &scratch->entry;
 	struct target_counters *counters;
 
 	if (!mode_reaches(service->flags, target, packet->family))
@@ -81,8 +78,7 @@ static __always_inline int send_datagram(hook_context *context, struct scratch *
 	if (mode_is_plain_listener(service))
 		prefetch_datagram_record(entry, packet, target, settings);
 	counters = reachable_target(packet, index, settings);
-	if (!counters || !mode_can_answer(0, target, packet->key.source) || is_multicast(context, packet) ||
-	    bypasses_listener(context, &scratch->packet, service))
+	if (!counters || !mode_can_answer(0, target, packet->key.source) || is_multicast(context, packet))
 		return SLOW_PATH;
 	entry_from_datagram(entry, packet);
 	entry_assign(entry, index, target);
@@ -102,26 +98,47 @@ static __always_inline int send_datagram(hook_context *context, struct scratch *
 	return send_request(context, packet, entry, counters);
 }
 
-/* Returns a verdict or an enum fast_result. */
-__noinline int forward_datagram(hook_context *context, struct scratch *scratch)
+/*
+ * Returns a verdict or an enum fast_result. The family is a compile-time constant. Only global functions get the copy of
+ * the packet in scratch, so that the compiler can keep the original in registers.
+ */
+static __always_inline int forward_datagram(hook_context *context, struct scratch *scratch, enum family family)
 {
 	const struct settings *settings = settings_find();
+	struct packet packet = { .interface = context->ingress_ifindex };
 	const struct service *service;
 
-	if (!scratch || !settings || !parse_handshake(context, &scratch->packet, DIRECTION_FORWARD, settings))
+	if (!scratch || !settings || needs_slow_opening(packet.interface, settings) ||
+	    !parse_plain_family(context, &packet, family) || !is_udp(&packet) || from_target_port(&packet.key))
 		return FAST_FLOW;
+	scratch->packet = packet;
 	service = listener_find(&scratch->packet);
 	if (!service || !(service->flags & SERVICE_PER_DATAGRAM))
 		return FAST_FLOW;
-	if (mode_has_fast_syn(service))
-		return send_datagram(context, scratch, service, settings);
+	if (mode_has_fast_syn(service)) {
+		if ((service->flags & SERVICE_ACCESS && is_denied(&scratch->packet, (struct service *)service)) ||
+		    bypasses_listener(context, &scratch->packet, service))
+			return SLOW_PATH;
+		return send_datagram(context, &packet, &scratch->entry, service, settings);
+	}
 	/* With :hairpin, some clients get NAT, and so may have an old flow that must be ended. */
-	if (!(service->flags & SERVICE_FULL_NAT) || is_multicast(context, &scratch->packet))
+	if (!(service->flags & SERVICE_FULL_NAT) || is_multicast(context, &packet))
 		return FAST_FLOW;
-	entry_from_datagram(&scratch->entry, &scratch->packet);
+	entry_from_datagram(&scratch->entry, &packet);
 	scratch->service = *service;
 	scratch->id = NO_FLOW;
 	return FAST_OPEN_DATAGRAM;
+}
+
+/* Each family has its own function, because one function for both would exceed the stack limit. */
+__noinline int forward_datagram_v4(hook_context *context, struct scratch *scratch)
+{
+	return forward_datagram(context, scratch, FAMILY_V4);
+}
+
+__noinline int forward_datagram_v6(hook_context *context, struct scratch *scratch)
+{
+	return forward_datagram(context, scratch, FAMILY_V6);
 }
 
 #endif

@@ -13,6 +13,13 @@
 #include "fast_path.h"
 #include "open_flow.h"
 
+/* Whether the node's settings or the incoming interface rule out the fast path for new flows. */
+static __always_inline bool needs_slow_opening(__u32 interface, const struct settings *settings)
+{
+	return settings->flags & (SETTINGS_LIMIT_SOURCES | SETTINGS_LIMIT_TARGETS | SETTINGS_KEYED) ||
+	       is_special_in(settings, interface);
+}
+
 /*
  * Parses the packet again, because try_fast_path() does not keep its result. Returns false if the packet needs the slow
  * path.
@@ -21,8 +28,7 @@ static __always_inline bool parse_handshake(hook_context *context, struct packet
 					    const struct settings *settings)
 {
 	*packet = (struct packet){ .interface = context->ingress_ifindex };
-	if (settings->flags & (SETTINGS_LIMIT_SOURCES | SETTINGS_LIMIT_TARGETS | SETTINGS_KEYED) ||
-	    is_special_in(settings, packet->interface) || !parse_plain(context, packet))
+	if (needs_slow_opening(packet->interface, settings) || !parse_plain(context, packet))
 		return false;
 	/*
 	 * A packet that is addressed to a listener is ambiguous if its source port is one that a target uses: it may be

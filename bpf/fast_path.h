@@ -22,9 +22,10 @@ enum fast_result {
 	FAST_SYN_ACK = -3, /* continue with forward_syn_ack() */
 	FAST_ACK = -4, /* continue with forward_ack() */
 	FAST_TRACE = -5, /* continue with trace_begin() */
-	FAST_DATAGRAM = -6, /* continue with forward_datagram() */
-	FAST_FLOW = -7, /* run the fast path again, because forward_datagram() cannot handle the packet */
-	FAST_OPEN_DATAGRAM = -8, /* continue with balance_from(STEP_OPEN_DATAGRAM) */
+	FAST_DATAGRAM_V4 = -6, /* continue with forward_datagram_v4() */
+	FAST_DATAGRAM_V6 = -7, /* continue with forward_datagram_v6() */
+	FAST_FLOW = -8, /* run the fast path again, because forward_datagram() cannot handle the packet */
+	FAST_OPEN_DATAGRAM = -9, /* continue with balance_from(STEP_OPEN_DATAGRAM) */
 };
 
 /* Results that a further run of the fast path must not return again. */
@@ -223,7 +224,7 @@ static __always_inline int forward_established(hook_context *context, const stru
 		return XDP_PASS;
 	if (direction == DIRECTION_FORWARD && is_udp(packet) && !(skip & SKIP_DATAGRAM) &&
 	    settings->datagram_ports & datagram_port_bit(packet->key.destination_port))
-		return FAST_DATAGRAM;
+		return packet->family == FAMILY_V4 ? FAST_DATAGRAM_V4 : FAST_DATAGRAM_V6;
 	if (packet->tcp_flags & TCP_SYN_FIN_RST)
 		return classify_handshake(packet, direction);
 	if (direction == DIRECTION_REPLY && may_be_for_source(settings, &packet->key) &&

@@ -45,8 +45,10 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 		is_traced = trace_begin(context, scratch, TRACE_XDP);
 		verdict = try_fast_path(context, may_be_partial, SKIP_TRACE);
 	}
-	if (verdict == FAST_DATAGRAM)
-		verdict = forward_datagram(context, scratch);
+	if (verdict == FAST_DATAGRAM_V4)
+		verdict = forward_datagram_v4(context, scratch);
+	else if (verdict == FAST_DATAGRAM_V6)
+		verdict = forward_datagram_v6(context, scratch);
 	if (verdict == FAST_FLOW)
 		verdict = try_fast_path(context, may_be_partial, SKIP_TRACE | SKIP_DATAGRAM);
 	if (verdict == FAST_SYN)

@@ -124,12 +124,9 @@ static __always_inline int slot_target(__u32 slot)
 	return word ? (__u16)(*word >> 16 * (slot % SLOTS_IN_WORD)) : -1;
 }
 
-/*
- * Finds the packet's target group and Maglev slot, and stores them in *choice. Returns REASON_NONE, or the reason why
- * there is no target.
- */
-static __always_inline enum reason select_slot(const struct packet *packet, const struct service *service,
-					       const struct settings *settings, struct choice *choice)
+/* Stores the packet's target group in *choice. Returns REASON_NONE, or the reason why there is no target. */
+static __always_inline enum reason select_group(const struct packet *packet, const struct service *service,
+						struct choice *choice)
 {
 	__u32 flags = service->flags, number = service->group;
 	const struct route *route = hook_route();
@@ -149,8 +146,18 @@ static __always_inline enum reason select_slot(const struct packet *packet, cons
 		choice->slice = group_slice(number, other_family(packet->family));
 		return choice->slice.size ? REASON_NO_TARGET_OF_FAMILY : REASON_NO_TARGET;
 	}
-	choice->slot = slot_hash(packet, settings, flags & SERVICE_PERSISTENT) * (__u64)choice->slice.size >> 32;
 	return REASON_NONE;
+}
+
+/* Like select_group(), but also stores the Maglev slot that the packet's hash selects. */
+static __always_inline enum reason select_slot(const struct packet *packet, const struct service *service,
+					       const struct settings *settings, struct choice *choice)
+{
+	const enum reason reason = select_group(packet, service, choice);
+
+	if (!reason)
+		choice->slot = slot_hash(packet, settings, choice->is_by_client) * (__u64)choice->slice.size >> 32;
+	return reason;
 }
 
 /*
