@@ -200,17 +200,7 @@ run_system_test() {
     local arguments=()
     need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
     find_java
-    while (($#)); do
-        [[ $1 != --against=* ]] || set -- --against "${1#*=}" "${@:2}"
-        if [[ $1 == --against && $# -gt 1 && ! -d $2 ]]; then
-            build_revision "$2"
-            arguments+=("$1" "$TARGET/upgrade/$2")
-            shift
-        else
-            arguments+=("$1")
-        fi
-        shift
-    done
+    resolve_against "$@"
     build_everything
     mount_bpffs
     exec "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m \
@@ -226,11 +216,26 @@ run_comparison() {
         -Dweir.root="$ROOT" -cp "$(test_class_path)" io.weir.lab.CompareCommand "$@"
 }
 
+# Copies the arguments to the caller's array "arguments". A revision after --against is built, and replaced with its directory.
+resolve_against() {
+    while (($#)); do
+        [[ $1 != --against=* ]] || set -- --against "${1#*=}" "${@:2}"
+        if [[ $1 == --against && $# -gt 1 && ! -d $2 ]]; then
+            build_revision "$2"
+            arguments+=("$1" "$TARGET/upgrade/$2")
+            shift
+        else
+            arguments+=("$1")
+        fi
+        shift
+    done
+}
+
 # Builds a revision of this repository, in the same directory as the upgrade tests do.
 build_revision() {
     local tree=$TARGET/upgrade/$1 commit
     commit=$(git -C "$ROOT" rev-parse --quiet --verify "$1^{commit}") ||
-        die "system-test: --against takes a revision or the directory of a built checkout, and '$1' is neither"
+        die "--against takes a revision or the directory of a built checkout, and '$1' is neither"
     [[ -d $tree ]] || git clone --quiet "$ROOT" "$tree"
     git -C "$tree" fetch --quiet
     git -C "$tree" checkout --quiet "$commit"

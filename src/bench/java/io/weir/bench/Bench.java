@@ -2,6 +2,8 @@ package io.weir.bench;
 
 import io.weir.testing.Leftovers;
 import io.weir.testing.Run;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -19,11 +21,20 @@ public final class Bench {
      * Runs the benchmarks. The exit code is 0 on success, 1 if a benchmark failed, and 2 for a usage error. A missed
      * performance goal is not a failure.
      */
-    public static void main(String[] arguments) {
+    public static void main(String[] arguments) throws IOException, InterruptedException {
         try {
-            System.exit(run(new Options(arguments)) ? 0 : 1);
+            Options options = new Options(arguments);
+            Optional<Path> other = options.directory("--against");
+            if (other.isPresent()) {
+                int rounds = options.number("--rounds", 3);
+                Path own = Path.of(System.getProperty("weir.root", "."));
+                System.exit(Comparison.run(own, other.get().toAbsolutePath(), rounds, options.rest()));
+            }
+            System.exit(run(options) ? 0 : 1);
         } catch (Options.Usage wrong) {
-            System.err.println("weir: usage: weir bench [--long] [-v] [PART…] [OPTION…]; " + wrong.getMessage());
+            System.err.println(
+                    "weir: usage: weir bench [--long] [-v] [--against REVISION [--rounds N]] [PART…] [OPTION…]; "
+                            + wrong.getMessage());
             System.exit(2);
         }
     }

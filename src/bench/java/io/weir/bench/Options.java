@@ -1,9 +1,11 @@
 package io.weir.bench;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** The command-line arguments. Each option is removed from the list when it is read. */
@@ -37,6 +39,10 @@ final class Options {
             throw new Usage(option + " takes a number");
         }
         return Integer.parseInt(value.getFirst());
+    }
+
+    Optional<Path> directory(String option) {
+        return value(option, "a revision or a directory").stream().map(Path::of).findFirst();
     }
 
     /**

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.bench;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * {@code ./weir bench --against REVISION}: runs the benchmarks of this source tree and of another checkout in turns, and
+ * prints the ratio of each figure. Each tree runs its own benchmarks, because they use the internals of their version.
+ */
+final class Comparison {
+
+    /** One column of a row in a report. */
+    record Figure(String part, String row, String unit, String column) {}
+
+    private Comparison() {}
+
+    /** Prints the ratios. Returns the exit code of the first benchmark run that fails, or 0. */
+    static int run(Path own, Path other, int rounds, List<String> arguments) throws IOException, InterruptedException {
+        if (rounds < 1 || !Files.isExecutable(other.resolve("weir"))) {
+            throw new Options.Usage("--against takes a revision or a checkout of Weir, and --rounds at least 1");
+        }
+        List<Path> trees = List.of(own, other);
+        List<List<Map<Figure, Double>>> results = List.of(new ArrayList<>(), new ArrayList<>());
+        Path log = Files.createDirectories(Report.directory()).resolve("against.log");
+        for (int turn = 0; turn < 2 * rounds; turn++) {
+            // The order is ABBA, so that a machine that slowly gets faster or slower favors neither tree.
+            int side = (turn + 1) / 2 % 2;
+            System.err.printf("weir: run %d of %d, in %s%n", turn + 1, 2 * rounds, trees.get(side));
+            int status = bench(trees.get(side), arguments, log);
+            if (status != 0) {
+                System.err.println("weir: the benchmarks failed in " + trees.get(side) + ": see " + log);
+                return status;
+            }
+            results.get(side).add(medians(newestReport(trees.get(side))));
+        }
+        System.out.printf("this tree / %s: the median of %d rounds, then the lowest and highest%n", other, rounds);
+        lines(results.getFirst(), results.getLast()).forEach(System.out::println);
+        return 0;
+    }
+
+    /** Runs the benchmarks of a tree. Their error messages still go to the terminal. */
+    private static int bench(Path tree, List<String> arguments, Path log) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of(tree.resolve("weir").toString(), "bench"));
+        command.addAll(arguments);
+        return new ProcessBuilder(command)
+                .redirectOutput(log.toFile())
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start()
+                .waitFor();
+    }
+
+    /** A report's file name is the time at which its run began. */
+    private static JsonNode newestReport(Path tree) throws IOException {
+        try (Stream<Path> files = Files.list(tree.resolve("target/bench"))) {
+            Path newest = files.filter(file -> file.getFileName().toString().matches("[0-9-]+\\.json"))
+                    .max(Comparator.naturalOrder())
+                    .orElseThrow();
+            return new ObjectMapper().readTree(newest.toFile());
+        }
+    }
+
+    static Map<Figure, Double> medians(JsonNode report) {
+        Map<Figure, Double> medians = new LinkedHashMap<>();
+        for (JsonNode part : report.path("parts")) {
+            for (JsonNode row : part.path("rows")) {
+                for (Map.Entry<String, JsonNode> column : row.path("values").properties()) {
+                    Figure figure = new Figure(
+                            part.path("name").asText(),
+                            row.path("name").asText(),
+                            row.path("unit").asText(),
+                            column.getKey());
+                    medians.put(figure, column.getValue().path("median").asDouble());
+                }
+            }
+        }
+        return medians;
+    }
+
+    /** Returns a line for each figure of this tree. Each list has the figures of one tree, round by round. */
+    static List<String> lines(List<Map<Figure, Double>> own, List<Map<Figure, Double>> other) {
+        return own.getFirst().keySet().stream()
+                .map(figure -> "  %-18s  %s: %s, %s (%s)"
+                        .formatted(
+                                ratio(figure, own, other), figure.part(), figure.row(), figure.column(), figure.unit()))
+                .toList();
+    }
+
+    private static String ratio(Figure figure, List<Map<Figure, Double>> own, List<Map<Figure, Double>> other) {
+        if (!Stream.concat(own.stream(), other.stream()).allMatch(round -> round.containsKey(figure))) {
+            return "not in every run";
+        }
+        // Two zeros, such as two counts of broken connections, are equal too.
+        Samples ratios = new Samples(IntStream.range(0, own.size())
+                .mapToDouble(round ->
+                        own.get(round).get(figure).equals(other.get(round).get(figure))
+                                ? 1
+                                : own.get(round).get(figure) / other.get(round).get(figure))
+                .toArray());
+        return String.format(Locale.ROOT, "%.2f  %.2f to %.2f", ratios.median(), ratios.min(), ratios.max());
+    }
+}

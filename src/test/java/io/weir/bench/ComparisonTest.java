@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ComparisonTest {
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void a_figure_is_divided_round_by_round_and_printed_with_its_lowest_and_highest_ratio() throws IOException {
+        List<String> lines = Comparison.lines(
+                List.of(run("SYN", 90), run("SYN", 100), run("SYN", 330)),
+                List.of(run("SYN", 100), run("SYN", 200), run("SYN", 300)));
+
+        assertThat(lines).containsExactly("  0.90  0.50 to 1.10  packets: SYN, weir (ns)");
+    }
+
+    @Test
+    void a_figure_that_the_other_revision_lacks_gets_no_ratio() throws IOException {
+        assertThat(Comparison.lines(List.of(run("SYN", 90)), List.of(run("ACK", 100))))
+                .containsExactly("  not in every run    packets: SYN, weir (ns)");
+    }
+
+    @Test
+    void two_zeros_have_the_ratio_one() throws IOException {
+        assertThat(Comparison.lines(List.of(run("SYN", 0)), List.of(run("SYN", 0))))
+                .containsExactly("  1.00  1.00 to 1.00  packets: SYN, weir (ns)");
+    }
+
+    /** Writes a report with one figure, and reads it again. */
+    private Map<Comparison.Figure, Double> run(String row, double nanos) throws IOException {
+        Report report = new Report(Map.of());
+        report.add(new Packets(), List.of(Row.of(row, "ns", "weir", nanos)), 1);
+        return Comparison.medians(
+                new ObjectMapper().readTree(report.write(directory).toFile()));
+    }
+}
