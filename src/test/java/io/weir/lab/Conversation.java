@@ -110,7 +110,7 @@ abstract sealed class Conversation implements AutoCloseable {
     @Override
     public abstract void close();
 
-    private static final class Tcp extends Conversation {
+    static final class Tcp extends Conversation {
 
         private final SocketChannel channel;
         private final BufferedReader answers;
@@ -129,6 +129,11 @@ abstract sealed class Conversation implements AutoCloseable {
         @Override
         String exchange(String question) throws IOException {
             channel.socket().getOutputStream().write((question + "\n").getBytes(StandardCharsets.US_ASCII));
+            return receive();
+        }
+
+        /** Reads the server's next line. */
+        String receive() throws IOException {
             String answer = answers.readLine();
             if (answer == null) {
                 throw new IOException("the server closed without an answer");

@@ -47,7 +47,10 @@ class ServersOnNodesTest {
     private static final Service CROSS_FAMILY =
             new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");
 
-    private static final List<Service> SERVICES = List.of(FULL_NAT, HAIRPIN, NAT, DIRECT, CROSS_FAMILY);
+    /** The header shifts the TCP sequence numbers, so the peer must also take over that offset. */
+    private static final Service WITH_HEADER = new Service(VIP, 86, 9086, CROSS_FAMILY.keys() + " :proxy-protocol :v1");
+
+    private static final List<Service> SERVICES = List.of(FULL_NAT, HAIRPIN, NAT, DIRECT, CROSS_FAMILY, WITH_HEADER);
 
     /** A payload larger than the links' MTU, but smaller than the loopback interface's MTU. */
     private static final String LARGE = "x".repeat(20_000);
@@ -91,6 +94,7 @@ class ServersOnNodesTest {
         connect(client, NAT);
         connect(client, DIRECT);
         connect(client, CROSS_FAMILY);
+        connect(client, WITH_HEADER);
         Await.until("the backup has all connections as shadows", () -> {
             askAll("at first"); // keep sending: in DSR, a UDP flow is established only after 1 s of traffic
             return shadows(second) == open.size() || connections(second) > 0;
@@ -142,7 +146,7 @@ class ServersOnNodesTest {
         StringBuilder proxies = new StringBuilder();
         for (Service service : SERVICES) {
             for (int family : List.of(4, 6)) {
-                int targetFamily = !service.equals(CROSS_FAMILY) ? family : family == 4 ? 6 : 4;
+                int targetFamily = !service.keys().contains(":cross-family") ? family : family == 4 ? 6 : 4;
                 proxies.append("""
                         {:name "p%d-%d" :listen {:interfaces ["eth0"] :address "%s" :port %1$d} %s
                          :algorithm :round-robin :default-target [{:ip "%s" :port %d} {:ip "%s" :port %6$d}]}
@@ -210,6 +214,12 @@ class ServersOnNodesTest {
                             tcp
                                     ? Conversation.tcp(from, local, vip, service.port(), TIMEOUT_MS)
                                     : Conversation.udp(from, local, vip, service.port()));
+                    if (service.equals(WITH_HEADER) && conversation instanceof Conversation.Tcp stream) {
+                        // The server echoes the header like any other line.
+                        assertThat(stream.receive())
+                                .contains(" PROXY TCP" + family + " ")
+                                .endsWith(" " + stream.local().getPort() + " " + service.port());
+                    }
                     servers.add(conversation.seen().server());
                     open.add(new OpenConnection(description, conversation, servers.getLast(), tcp ? LARGE : "small"));
                 }
