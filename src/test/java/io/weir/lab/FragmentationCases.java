@@ -8,8 +8,11 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -18,6 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * link of the load balancer with an MTU of 1,400. That host is a target of one proxy, and a client of another.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class FragmentationCases {
 
     private static final At NARROW = new At("172.18.0.2", "fd18::2");
@@ -129,5 +133,22 @@ abstract class FragmentationCases {
             visit.greet(new byte[10_000]);
         }
         assertThat(office.client.pathMtu(Site.VIP_V4)).isEqualTo(1400);
+    }
+
+    /** Runs last, so that no other test takes the slower path of a trace. */
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void trace_does_not_name_the_target_as_the_destination_of_a_fragmented_reply() throws IOException {
+        int port = Direction.TO_THE_CLIENT.port;
+        try (Datagrams udp = narrow.withoutDontFragment(() -> Datagrams.open(narrow, Site.VIP_V4, port))) {
+            Program trace = office.weir.trace("--proxy", "p" + port);
+            udp.exchange(1400);
+            String reply = Office.FAR.v4() + ":" + SERVED + " > ";
+            assertThat(trace.await(line -> line.contains(reply) && line.contains("(fragmented)")))
+                    .endsWith(" B forwarded (fragmented)")
+                    .doesNotContain("=>");
+            trace.stop();
+        }
+        office.weir.awaitNoTrace();
     }
 }

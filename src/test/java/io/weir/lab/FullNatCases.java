@@ -94,6 +94,15 @@ abstract class FullNatCases {
     }
 
     @Test
+    void explain_says_that_a_local_target_runs_on_this_host() {
+        String steps = new Console(office.balancer)
+                .get("explain?client=%s&vip=%s:%d".formatted(Office.CLIENT.v4(), Site.VIP_V4, TO_THIS_HOST))
+                .path("steps")
+                .toString();
+        assertThat(steps).contains("the target sees the client, and runs on this host");
+    }
+
+    @Test
     void the_host_does_not_become_a_router_to_its_targets() {
         office.neighbour.route(Office.CONTAINER.v4(), Office.BALANCER.v4());
         office.neighbour.route(Office.CONTAINER.v6(), Office.BALANCER.v6());

@@ -10,7 +10,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,7 +39,7 @@ abstract class TraceCases {
     @Test
     @Order(24)
     void a_trace_filtered_by_target_omits_other_targets() throws IOException {
-        Program trace = trace("--client", "192.0.2.13", "--target", "10.80.2.2", "-n", "6");
+        Program trace = weir.trace("--client", "192.0.2.13", "--target", "10.80.2.2", "-n", "6");
         for (int round = 0; round < 4; round++) {
             site.lab()
                     .closes(Conversation.tcp(site.client(), InetAddress.ofLiteral("192.0.2.13"), Site.VIP_V4, 86, 5000))
@@ -59,7 +58,7 @@ abstract class TraceCases {
         console.post("reload", "");
         assertThat(console.get("interfaces").findValuesAsText("mode")).containsOnly(mode);
         Path file = site.lab().file(mode + ".pcapng");
-        Program trace = trace("--proxy", "web", "--client", "2001:db8::10", "-n", "3", "--pcap", file.toString());
+        Program trace = weir.trace("--proxy", "web", "--client", "2001:db8::10", "-n", "3", "--pcap", file.toString());
 
         site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 80)).ask();
         site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V6, 80)).ask();
@@ -85,7 +84,7 @@ abstract class TraceCases {
     @Test
     @Order(22)
     void only_one_rate_limited_trace_runs_at_a_time_and_killing_the_command_ends_it() {
-        Program first = trace("--client", STRANGER);
+        Program first = weir.trace("--client", STRANGER);
         Path kept = site.lab().write("kept.pcapng", "earlier frames");
         Program.End second =
                 weir.start(List.of(), "trace", "--pcap", kept.toString()).end();
@@ -106,7 +105,7 @@ abstract class TraceCases {
         first.await(line -> line.contains("packets were left out"));
         first.kill();
 
-        awaitNoTrace();
+        weir.awaitNoTrace();
     }
 
     @Test
@@ -120,7 +119,7 @@ abstract class TraceCases {
 
         console.post("proxies", """
 {"name": "brief", "listen": {"address": "192.0.2.80", "port": 96}, "default-target": "10.80.1.2:80"}""");
-        Program trace = trace("--proxy", "brief");
+        Program trace = weir.trace("--proxy", "brief");
         console.delete("proxies/brief");
 
         assertThat(trace.end().errors().toString()).contains("the proxy was removed");
@@ -129,7 +128,7 @@ abstract class TraceCases {
     @Test
     @Order(25)
     void a_trace_can_be_piped_into_wireshark() throws IOException {
-        awaitNoTrace();
+        weir.awaitNoTrace();
         Program piped = site.balancer()
                 .start(
                         "bash",
@@ -143,22 +142,5 @@ abstract class TraceCases {
                 .satisfiesExactly(
                         in -> assertThat(in).startsWith("in: forwarded"),
                         out -> assertThat(out).startsWith("out: forwarded"));
-    }
-
-    private Program trace(String... options) {
-        awaitNoTrace();
-        Program trace = weir.start(
-                List.of(), Stream.concat(Stream.of("trace"), Stream.of(options)).toArray(String[]::new));
-        trace.await(line -> line.contains("tracing"));
-        return trace;
-    }
-
-    /** Waits until no trace runs, that is, until the trace deadline in the settings map is 0. */
-    private void awaitNoTrace() {
-        Await.until(
-                "the trace has ended",
-                () -> site.balancer()
-                        .run("bpftool map dump pinned " + weir.pins() + "/*/settings")
-                        .contains("\"trace_until\": 0"));
     }
 }

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Runs the built program on a host as an operator would: through its command line, with a configuration file and a pin
@@ -59,6 +60,23 @@ final class Weir {
     /** Formats a configuration as the text of a file, using this node's BPF pin path. */
     String text(Desired desired) {
         return ConfigText.of(new Desired(desired.proxies(), desired.settings().withPinPath(pins)));
+    }
+
+    /** Starts {@code weir trace} once any earlier trace has ended, and waits until it shows packets. */
+    Program trace(String... options) {
+        awaitNoTrace();
+        Program trace = start(
+                List.of(), Stream.concat(Stream.of("trace"), Stream.of(options)).toArray(String[]::new));
+        trace.await(line -> line.contains("tracing"));
+        return trace;
+    }
+
+    /** Waits until no trace runs, that is, until the trace deadline in the settings map is 0. */
+    void awaitNoTrace() {
+        Await.until(
+                "the trace has ended",
+                () -> host.run("bpftool map dump pinned " + pins + "/*/settings")
+                        .contains("\"trace_until\": 0"));
     }
 
     /** Writes the file and runs {@code weir reload}. */
