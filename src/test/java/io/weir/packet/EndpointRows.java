@@ -190,14 +190,14 @@ final class EndpointRows {
         story.path().withLocalAddress(VIP.address(story.family()), steps);
     }
 
-    private static void servesWithPeer(Story story) {
+    static void servesWithPeer(Story story) {
         story.forwardBy(Modes.of(Flag.DSR));
         HostTables.writeServerMacs(
                 story.path().objects().map(MapShape.SERVER_MACS),
                 Map.of(VIP.address(story.family()), List.of(PEER.mac().bytes())));
     }
 
-    private static Packet fromPeer(Packet packet) {
+    static Packet fromPeer(Packet packet) {
         return packet.with(packet.to(), PEER.mac());
     }
 

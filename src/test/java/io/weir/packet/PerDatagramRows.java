@@ -3,6 +3,7 @@ package io.weir.packet;
 
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.NARROW_TARGET;
+import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.OTHER_VIP;
 import static io.weir.packet.Role.ROUTER;
@@ -17,6 +18,7 @@ import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.engine.image.ServiceOptions.Flag;
 import io.weir.linux.bpf.BpfMap;
+import io.weir.model.Cidr;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Protocol;
@@ -51,8 +53,9 @@ final class PerDatagramRows {
         return Stream.of(
                         Stream.of(Mode.values()).map(PerDatagramRows::selection),
                         Stream.of(Mode.values()).map(PerDatagramRows::limits),
+                        Stream.of(Mode.values()).map(PerDatagramRows::clients),
                         Stream.of(Mode.NAT, Mode.FULL_NAT).map(PerDatagramRows::answers),
-                        Stream.of(changes(), others()))
+                        Stream.of(changes(), exceptions(), others()))
                 .flatMap(lists -> lists.flatMap(List::stream))
                 .toList();
     }
@@ -173,6 +176,71 @@ final class PerDatagramRows {
                     socket.reaches(TARGET, TARGET, TARGET, OTHER_TARGET);
                     assertThat(socket.sends(socket.story().syn(CLIENT, VIP))).isEqualTo(TARGET);
                 }));
+    }
+
+    /** Each row begins with datagrams of CLIENT, which turn on the fast path of XDP and cache the next hops. */
+    private static List<Row> clients(Mode mode) {
+        return List.of(
+                row(mode, "a denied client's datagram is dropped, and does not advance round robin", socket -> {
+                            Story story = socket.story();
+                            Cidr everyone = new Cidr(CLIENT.address(story.family()), 0);
+                            Cidr denied = new Cidr(
+                                    OTHER_CLIENT.address(story.family()),
+                                    story.family().bits());
+                            socket.uses(TURNS.withAccess(Map.of(everyone, true, denied, false)), TARGET, OTHER_TARGET);
+                            socket.reaches(TARGET, OTHER_TARGET);
+                            story.client(story.udp(OTHER_CLIENT, VIP, 100)).dropped(Reason.DENIED);
+                            socket.reaches(TARGET, OTHER_TARGET);
+                            socket.hasRecords(2);
+                        })
+                        .counting(Reason.DENIED),
+                row(mode, "a client that is missing from the allow list is dropped", socket -> {
+                            Story story = socket.story();
+                            Cidr allowed = new Cidr(
+                                    CLIENT.address(story.family()),
+                                    story.family().bits());
+                            socket.uses(TURNS.withAccess(Map.of(allowed, true)), TARGET);
+                            socket.reaches(TARGET, TARGET);
+                            story.client(story.udp(OTHER_CLIENT, VIP, 100)).dropped(Reason.DENIED);
+                        })
+                        .counting(Reason.DENIED),
+                row(mode, "a source route sends its client's datagrams to its own targets", socket -> {
+                    Story story = socket.story();
+                    story.node(setup -> setup.sending(Setup.OTHER_GROUP, THIRD_TARGET)
+                            .with(new Setup.SourceRoute(
+                                    Setup.PROXY,
+                                    OTHER_CLIENT.address(story.family()),
+                                    story.family().bits(),
+                                    Setup.OTHER_GROUP,
+                                    false)));
+                    socket.uses(TURNS, TARGET, OTHER_TARGET);
+                    for (Role target : List.of(TARGET, OTHER_TARGET, TARGET, OTHER_TARGET)) {
+                        socket.reaches(target);
+                        assertThat(socket.sends(story.udp(OTHER_CLIENT, VIP, 100)))
+                                .isEqualTo(THIRD_TARGET);
+                    }
+                }));
+    }
+
+    /** Datagrams that the fast path of XDP must leave alone, although earlier datagrams have turned it on. */
+    private static List<Row> exceptions() {
+        return List.of(
+                row(Mode.DIRECT, "a datagram from another server of the VIP is not balanced again", socket -> {
+                            socket.uses(TURNS, TARGET);
+                            EndpointRows.servesWithPeer(socket.story());
+                            socket.reaches(TARGET, TARGET);
+                            socket.story()
+                                    .client(EndpointRows.fromPeer(socket.datagram()))
+                                    .passed(Reason.LOCAL_TARGET);
+                        })
+                        .counting(Reason.LOCAL_TARGET),
+                row(Mode.NAT, "a tagged datagram is translated and left to the VLAN device", socket -> {
+                            socket.uses(TURNS, TARGET);
+                            socket.reaches(TARGET, TARGET);
+                            Packet tagged = socket.datagram().tagged(7);
+                            socket.story().client(tagged).rewritten(Reason.VLAN, tagged.toward(TARGET));
+                        })
+                        .counting(Reason.VLAN));
     }
 
     private static List<Row> answers(Mode mode) {
