@@ -30,6 +30,9 @@ public final class Bench {
                 Path own = Path.of(System.getProperty("weir.root", "."));
                 System.exit(Comparison.run(own, other.get().toAbsolutePath(), rounds, options.rest()));
             }
+            if (options.flag("--rounds")) {
+                throw new Options.Usage("--rounds needs --against");
+            }
             System.exit(run(options) ? 0 : 1);
         } catch (Options.Usage wrong) {
             System.err.println(

@@ -28,8 +28,14 @@ final class Comparison {
 
     /** Prints the ratios. Returns the exit code of the first benchmark run that fails, or 0. */
     static int run(Path own, Path other, int rounds, List<String> arguments) throws IOException, InterruptedException {
-        if (rounds < 1 || !Files.isExecutable(other.resolve("weir"))) {
-            throw new Options.Usage("--against takes a revision or a checkout of Weir, and --rounds at least 1");
+        if (rounds < 1) {
+            throw new Options.Usage("--rounds must be at least 1");
+        }
+        if (!Files.isRegularFile(other.resolve("weir")) || !Files.isExecutable(other.resolve("weir"))) {
+            throw new Options.Usage(other + " is not a checkout of Weir");
+        }
+        if (arguments.contains("--against")) {
+            throw new Options.Usage("--against can be given only once");
         }
         List<Path> trees = List.of(own, other);
         List<List<Map<Figure, Double>>> results = List.of(new ArrayList<>(), new ArrayList<>());
@@ -40,7 +46,9 @@ final class Comparison {
             System.err.printf("weir: run %d of %d, in %s%n", turn + 1, 2 * rounds, trees.get(side));
             int status = bench(trees.get(side), arguments, log);
             if (status != 0) {
-                System.err.println("weir: the benchmarks failed in " + trees.get(side) + ": see " + log);
+                // After a usage error, the log is empty.
+                System.err.println("weir: the benchmarks failed in " + trees.get(side)
+                        + (Files.size(log) > 0 ? ": see " + log : ""));
                 return status;
             }
             results.get(side).add(medians(newestReport(trees.get(side))));
