@@ -10,7 +10,7 @@ import io.weir.config.ConfigException;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.Snapshot;
 import io.weir.model.Endpoint;
-import io.weir.node.peers.ClusterReload;
+import io.weir.node.peers.ClusterService.ClusterReload;
 import io.weir.node.reload.AdminReload;
 import io.weir.node.reload.ConfigSource;
 import java.util.ArrayList;

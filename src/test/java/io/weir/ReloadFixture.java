@@ -20,7 +20,7 @@ import io.weir.model.Desired;
 import io.weir.model.ProxyTarget;
 import io.weir.node.operations.EngineOperations;
 import io.weir.node.operations.IdleProbes;
-import io.weir.node.peers.ClusterReload;
+import io.weir.node.peers.ClusterService.ClusterReload;
 import io.weir.node.reload.ConfigSource;
 import io.weir.node.reload.ManagementServers;
 import io.weir.node.reload.Reload;

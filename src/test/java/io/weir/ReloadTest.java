@@ -14,7 +14,7 @@ import io.weir.model.ControlPlane.Rate;
 import io.weir.model.ControlPlane.RateLimits;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
-import io.weir.node.peers.ClusterReload;
+import io.weir.node.peers.ClusterService.ClusterReload;
 import io.weir.node.reload.AdminReload;
 import io.weir.node.reload.ConfigSource;
 import java.io.IOException;

@@ -19,7 +19,7 @@ import io.weir.node.host.HostObstacles;
 import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.SourceUses;
 import io.weir.node.host.SystemdNotifier;
-import io.weir.node.peers.ClusterReload;
+import io.weir.node.peers.ClusterService.ClusterReload;
 import io.weir.node.peers.RevisionService;
 import io.weir.node.peers.StoredClientLists;
 import io.weir.node.reload.AdminReload;

@@ -13,6 +13,8 @@ import java.util.Deque;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** Keeps the latest failed connections, and passes them to the access log. */
 public final class FailureLog implements AutoCloseable {
@@ -93,5 +95,18 @@ public final class FailureLog implements AutoCloseable {
     @Override
     public void close() {
         scheduler.close();
+    }
+
+    /** Reads the failed connections that the data path has recorded. */
+    public interface FailureSource {
+
+        /** Passes each connection that has failed since the last call to {@code reader}. Not thread-safe. */
+        void read(Consumer<FailedConnection> reader);
+
+        /** The number of failures that were counted but not recorded, because too many came in one second. */
+        long omitted();
+
+        /** Scans the flow table for up to {@code limit} handshakes that have been unanswered for several seconds. */
+        List<FailedConnection> pending(Predicate<FailedConnection> wanted, int limit);
     }
 }

@@ -2,7 +2,8 @@ package io.weir.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.cluster.IsolationAlarm.Change;
+import io.weir.cluster.PeerSearch.IsolationAlarm;
+import io.weir.cluster.PeerSearch.IsolationAlarm.Change;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -6,7 +6,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import io.weir.stats.FailedConnection;
 import io.weir.stats.Failure;
-import io.weir.stats.FailureSource;
+import io.weir.stats.FailureLog.FailureSource;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

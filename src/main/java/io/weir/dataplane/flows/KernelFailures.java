@@ -14,7 +14,7 @@ import io.weir.linux.bpf.RingBuffer;
 import io.weir.model.Protocol;
 import io.weir.stats.FailedConnection;
 import io.weir.stats.Failure;
-import io.weir.stats.FailureSource;
+import io.weir.stats.FailureLog.FailureSource;
 import io.weir.stats.IndexLookup;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;

@@ -17,11 +17,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -282,6 +285,38 @@ public final class BpfObjects implements AutoCloseable {
         }
         if (error != 0) {
             throw new KernelException("starting the expiry timer", error);
+        }
+    }
+
+    /**
+     * Loads a BPF program on a separate thread. The kernel's verifier runs on the thread that loads a program, so separate
+     * threads let several programs be verified in parallel.
+     */
+    private static final class Verification implements AutoCloseable {
+
+        private final CompletableFuture<BpfProgram> loaded;
+
+        /** Starts a new thread, which inherits the caller's Linux capabilities. A pooled thread may lack them. */
+        Verification(Supplier<BpfProgram> load) {
+            this.loaded = CompletableFuture.supplyAsync(
+                    load, Thread.ofPlatform().name("weir-verify").daemon()::start);
+        }
+
+        /** Waits until the program is loaded, and rethrows any exception from loading it. */
+        BpfProgram program() {
+            try {
+                return loaded.join();
+            } catch (CompletionException failed) {
+                throw failed.getCause() instanceof RuntimeException cause ? cause : failed;
+            }
+        }
+
+        /** Waits for the loading thread, because that thread uses map descriptors that the caller closes next. */
+        @Override
+        public void close() {
+            if (loaded.handle((_, failed) -> failed == null).join()) {
+                program().close();
+            }
         }
     }
 }

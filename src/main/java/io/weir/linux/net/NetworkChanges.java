@@ -11,6 +11,10 @@ import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 
 /**
  * Waits for changes of links, addresses, routes and neighbours. It listens on a netlink socket in the network namespace
@@ -94,6 +98,45 @@ public final class NetworkChanges implements AutoCloseable {
             } else {
                 changed |= neighbours.isRelevant(buffer.asSlice(0, bytes).toArray(ValueLayout.JAVA_BYTE));
             }
+        }
+    }
+
+    /**
+     * Filters netlink neighbour events. Only a changed or lost MAC address invalidates a cached next hop. The kernel also
+     * reports every transition between reachable and stale, about twice a minute per neighbour; those are ignored.
+     */
+    private static final class NeighbourChanges {
+
+        /** The size limit of {@link #addresses}. Clearing a full map only makes each flow look up its route once more. */
+        private static final int MAX_NEIGHBOURS = 65536;
+
+        private final Map<Key, ByteBuffer> addresses = new HashMap<>();
+
+        private record Key(int interfaceIndex, ByteBuffer destination) {}
+
+        /** Whether a netlink datagram has a relevant event. A neighbour event counts only if the MAC address changed. */
+        boolean isRelevant(byte[] datagram) {
+            List<NetlinkMessage> messages = NetlinkMessage.all(datagram);
+            boolean isRelevant = messages.isEmpty(); // a truncated datagram could contain any event
+            for (NetlinkMessage message : messages) {
+                boolean isNeighbour =
+                        message.type() == Neighbours.RTM_NEWNEIGH || message.type() == Neighbours.RTM_DELNEIGH;
+                isRelevant |= !isNeighbour || changes(Neighbours.entry(message), message.type() == Neighbours.RTM_DELNEIGH);
+            }
+            return isRelevant;
+        }
+
+        private boolean changes(Neighbours.Entry entry, boolean isDeleted) {
+            Key key = new Key(entry.interfaceIndex(), ByteBuffer.wrap(entry.address()));
+            ByteBuffer address = ByteBuffer.wrap(entry.mac());
+            if (isDeleted || !address.hasRemaining()) {
+                // A failed ARP or NDP lookup matters only if the MAC was known. Otherwise no next hop was cached.
+                return addresses.remove(key) != null || address.hasRemaining();
+            }
+            if (addresses.size() >= MAX_NEIGHBOURS) {
+                addresses.clear();
+            }
+            return !address.equals(addresses.put(key, address));
         }
     }
 }

@@ -7,7 +7,10 @@ import io.weir.engine.facts.CheckResults;
 import io.weir.engine.facts.Event;
 import io.weir.engine.loop.Engine;
 import io.weir.model.HealthCheck;
+import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
+import io.weir.model.Protocol;
+import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.policy.HealthTrack;
@@ -17,6 +20,8 @@ import io.weir.probe.DsrCheckRouter;
 import io.weir.probe.HealthChecks;
 import io.weir.probe.HealthProber;
 import io.weir.probe.Probe;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -192,5 +197,39 @@ final class TargetChecks implements AutoCloseable {
     public void close() {
         prober.close();
         checks.close();
+    }
+
+    /**
+     * Finds health checks that connect to one of this node's own listeners. Packets from this host to its own VIP bypass
+     * the data path, so such a check never reaches the listener's targets.
+     */
+    public static final class OwnListeners {
+
+        private final Map<IpAddress, List<Proxy>> proxies = new HashMap<>();
+
+        OwnListeners(List<ProxyStatus> statuses) {
+            for (ProxyStatus status : statuses) {
+                Proxy proxy = status.proxy();
+                if (proxy.listen().protocols().contains(Protocol.TCP)) {
+                    proxy.listen()
+                            .addresses()
+                            .forEach(vip -> proxies.computeIfAbsent(vip, _ -> new ArrayList<>())
+                                    .add(proxy));
+                }
+            }
+        }
+
+        /** Returns a warning if the target's check connects to a listener of this node. */
+        Optional<String> warning(ProxyTarget target, Probe probe) {
+            int port = probe.place().port();
+            return proxies.getOrDefault(probe.place().address(), List.of()).stream()
+                    .filter(proxy -> proxy.listen().ports().stream().anyMatch(ports -> ports.contains(port)))
+                    .filter(_ -> probe.check().needsPort() && probe.place().zone().isEmpty())
+                    .findFirst()
+                    .map(Proxy::name)
+                    .map(proxy -> target + ": its checks go to " + probe.place() + ", where proxy " + proxy
+                            + " of this node listens: they bypass the data path and reach this host itself or nothing;"
+                            + " set another target, another :port of its :health-check, or :type :none");
+        }
     }
 }

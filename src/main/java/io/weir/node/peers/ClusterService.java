@@ -366,4 +366,10 @@ public final class ClusterService implements AutoCloseable {
                 new MemberNotice(node, MemberChange.NAME_TAKEN, "by the node at " + address);
         };
     }
+
+    /** A pending reload of cluster settings. {@code apply} performs it; {@code change} is set if the keyring differs. */
+    public record ClusterReload(Optional<Change> change, Runnable apply) {
+
+        public static final ClusterReload NONE = new ClusterReload(Optional.empty(), () -> {});
+    }
 }

@@ -2,9 +2,9 @@
 package io.weir.node.peers;
 
 import io.weir.cluster.revision.ConfigFrame.Verdict;
+import io.weir.cluster.revision.Replica.Runner;
 import io.weir.cluster.revision.Revision;
 import io.weir.cluster.revision.RevisionFiles;
-import io.weir.cluster.revision.Runner;
 import io.weir.config.Changes;
 import io.weir.config.SharedText;
 import io.weir.config.StoredList;

@@ -12,7 +12,7 @@ import io.weir.model.Change;
 import io.weir.model.Cluster;
 import io.weir.model.Desired;
 import io.weir.model.Proxy;
-import io.weir.node.peers.ClusterReload;
+import io.weir.node.peers.ClusterService.ClusterReload;
 import io.weir.node.reload.ConfigSource.Wanted;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

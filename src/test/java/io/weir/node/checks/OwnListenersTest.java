@@ -8,6 +8,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
+import io.weir.node.checks.TargetChecks.OwnListeners;
 import io.weir.probe.Probe;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
