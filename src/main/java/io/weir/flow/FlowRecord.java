@@ -49,8 +49,7 @@ public record FlowRecord(
             Endpoint target,
             String proxy,
             Duration age,
-            Duration idle,
-            Optional<Flow.Splice> splice) {
+            Duration idle) {
         this(
                 protocol,
                 client,
@@ -59,21 +58,10 @@ public record FlowRecord(
                 proxy,
                 age,
                 idle,
-                splice,
+                Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
                 CloseFlags.NONE);
-    }
-
-    public FlowRecord(
-            Protocol protocol,
-            Flow.Peer client,
-            Flow.Peer vip,
-            Endpoint target,
-            String proxy,
-            Duration age,
-            Duration idle) {
-        this(protocol, client, vip, target, proxy, age, idle, Optional.empty());
     }
 
     public FlowRecord withCloseFlags(CloseFlags other) {

@@ -42,7 +42,7 @@ final class FailureClassifier {
                 || !quotesTarget && LOCAL_PROBLEMS.stream().anyMatch(text::contains)) {
             return new CheckResult.NotMade("this host could not check: " + text);
         }
-        CheckError error = error(failure, text, phase);
+        CheckError error = error(failure, text);
         return new CheckResult.Failed(error, elapsed, message(error, text, phase));
     }
 
@@ -81,7 +81,7 @@ final class FailureClassifier {
                 : Optional.of("this host has no link on " + link.getName());
     }
 
-    private static CheckError error(IOException failure, String text, Phase phase) {
+    private static CheckError error(IOException failure, String text) {
         return switch (failure) {
             case NoInterfaceException _ -> CheckError.NO_INTERFACE;
             case PortUnreachableException _ -> CheckError.CONNECTION_REFUSED;

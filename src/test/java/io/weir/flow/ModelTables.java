@@ -178,7 +178,7 @@ final class ModelTables implements OwnFlows, Shadows {
                 way.proxy(),
                 Duration.ofNanos(age),
                 Duration.ofNanos(idle).truncatedTo(ChronoUnit.SECONDS),
-                way.splice());
+                way.splice(), Optional.empty(), Optional.empty(), CloseFlags.NONE);
         return FlowCopies.withDirectReturn(FlowCopies.withSource(flow, way.source()), way.directReturn());
     }
 

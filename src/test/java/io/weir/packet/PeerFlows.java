@@ -1,5 +1,6 @@
 package io.weir.packet;
 
+import io.weir.flow.CloseFlags;
 import io.weir.flow.FlowRecord;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
@@ -60,7 +61,7 @@ public final class PeerFlows {
                 flow.proxy(),
                 flow.age(),
                 idle,
-                flow.splice());
+                flow.splice(), Optional.empty(), Optional.empty(), CloseFlags.NONE);
     }
 
     /** Returns a copy of the flow that was established the given time ago. */

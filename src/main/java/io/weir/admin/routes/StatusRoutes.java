@@ -1,5 +1,6 @@
 package io.weir.admin.routes;
 
+import io.weir.cluster.NodeNames;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.EventStreams.StreamsView;
@@ -221,7 +222,7 @@ public final class StatusRoutes {
         BgpStatus bgp = node.bgp().get();
         return new StatusView(
                 true,
-                hostName(),
+                NodeNames.ofThisHost().orElse("this host"),
                 node.version(),
                 (System.nanoTime() - started) / 1_000_000,
                 snapshot.generation(),
@@ -258,15 +259,6 @@ public final class StatusRoutes {
                 .filter(outage -> outage.kind() == Outage.Kind.FORWARDING_OFF)
                 .map(Outage::text);
         return Stream.concat(forwarding, obstacles.get().stream()).toList();
-    }
-
-    /** Reads the host name from /proc, because InetAddress.getLocalHost() would query DNS. */
-    private static String hostName() {
-        try {
-            return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-        } catch (IOException hidden) {
-            return "this host";
-        }
     }
 
     private static List<HelloView> hellos(Stats stats) {

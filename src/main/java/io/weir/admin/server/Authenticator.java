@@ -51,10 +51,6 @@ final class Authenticator {
         return keysChanged;
     }
 
-    private AdminApi settings() {
-        return terms.settings();
-    }
-
     /**
      * @param access the access level that the request needs
      * @return the caller's access level
@@ -150,7 +146,7 @@ final class Authenticator {
         }
         return IpAddress.tryParse(host)
                 .filter(address ->
-                        address.isLoopback() || address.equals(settings().bind()))
+                        address.isLoopback() || address.equals(terms.settings().bind()))
                 .isPresent();
     }
 
@@ -173,11 +169,11 @@ final class Authenticator {
     }
 
     private List<String> origins() {
-        return settings().allowedOrigins().orElse(List.of());
+        return terms.settings().allowedOrigins().orElse(List.of());
     }
 
     private boolean isDashboard(String origin, Caller caller) {
-        String scheme = settings().tls().isPresent() ? "https" : "http";
+        String scheme = terms.settings().tls().isPresent() ? "https" : "http";
         return caller.header("Host")
                 .filter(host -> origin.equalsIgnoreCase(scheme + "://" + host))
                 .isPresent();

@@ -67,7 +67,7 @@ final class RequestFilter {
         route.ifPresent(admitted -> context.attribute(ADMITTED, admitted));
         boolean isFile = dashboard.has(path) && (method.equals("GET") || method.equals("HEAD"));
         if (route.isEmpty() && !isFile) {
-            refuseUnknown(method, path, methods);
+            refuseUnknown(method, methods);
         }
     }
 
@@ -100,7 +100,7 @@ final class RequestFilter {
         }
     }
 
-    private static void refuseUnknown(String method, String path, Set<String> methods) {
+    private static void refuseUnknown(String method, Set<String> methods) {
         if (!methods.isEmpty()) {
             String allowed = String.join(", ", methods);
             throw new HttpError(405, "method-not-allowed", method + " is not allowed for this path; use " + allowed)

@@ -95,7 +95,8 @@ public final class Demo implements AutoCloseable {
         DemoProcess balancer = restartWeir(weir);
         stopWeir(balancer);
         out.println("");
-        out.println("All checks passed in " + seconds() + " s; everything is removed.");
+        long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
+        out.println("All checks passed in " + seconds + " s; everything is removed.");
     }
 
     private void introduce() {
@@ -260,10 +261,6 @@ public final class Demo implements AutoCloseable {
 
     private void printPassed(String sentence) {
         out.println("✓ " + sentence);
-    }
-
-    private long seconds() {
-        return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.weir.cluster.link;
 
+import io.weir.model.Interrupts;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import java.util.Optional;
@@ -82,12 +83,10 @@ final class AcceptedConnection {
     /** Closes the connection and waits until its last frame has been handled. */
     void endAndWait() {
         end();
-        try {
+        Interrupts.await(() -> {
             if (!ended.await(LAST_FRAME_SECONDS, TimeUnit.SECONDS)) {
                 LOG.warn("cluster: a frame from {} is still being handled after {} s", name(), LAST_FRAME_SECONDS);
             }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        });
     }
 }

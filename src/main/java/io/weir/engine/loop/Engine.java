@@ -126,20 +126,16 @@ public final class Engine implements AutoCloseable {
     public synchronized Engine start() {
         if (thread.isEmpty() && !closed) {
             thread =
-                    Optional.of(Thread.ofPlatform().name("weir-engine").daemon().start(this::run));
+                    Optional.of(Thread.ofPlatform().name("weir-engine").daemon().start(() -> Interrupts.await(this::run)));
         }
         return this;
     }
 
-    private void run() {
-        try {
+    private void run() throws InterruptedException {
             while (!closed) {
                 mailbox.await(pause(clock.getAsLong()), reconciliation.isReady());
                 runOnce(clock.getAsLong());
             }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     private long pause(long now) {

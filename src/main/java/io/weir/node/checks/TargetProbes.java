@@ -1,5 +1,6 @@
 package io.weir.node.checks;
 
+import io.weir.model.Interrupts;
 import io.weir.admin.metrics.CheckLatencies;
 import io.weir.cluster.facts.LocalChecks;
 import io.weir.engine.RefusedException;
@@ -110,15 +111,13 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
 
     /** Waits for the first check results, but at most a minute, so that slow targets cannot block startup. */
     public void awaitFirstChecks() {
-        try {
+        Interrupts.await(() -> {
             long deadline = engine.now() + Duration.ofMinutes(1).toMillis();
             Snapshot latest = engine.snapshot();
             while (firstChecks().isPresent() && !engine.isClosed() && engine.now() < deadline) {
                 latest = engine.awaitAfter(latest.generation(), MAX_WAIT);
             }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        });
     }
 
     /** Passes the configured checks to the cluster, now and after each change, so that peers can run some of them. */

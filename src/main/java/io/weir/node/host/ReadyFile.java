@@ -60,7 +60,7 @@ public final class ReadyFile implements AutoCloseable {
         this.written = file.text().strip();
         this.wasInSync = written.equals(READY);
         update();
-        this.thread = Thread.ofVirtual().name("weir-ready").start(this::run);
+        this.thread = Thread.ofVirtual().name("weir-ready").start(() -> Interrupts.await(this::run));
     }
 
     /** Whether the ready file says "ready", which implies that the first sync with the peers has finished. */
@@ -79,15 +79,11 @@ public final class ReadyFile implements AutoCloseable {
         }
     }
 
-    private void run() {
-        try {
+    private void run() throws InterruptedException {
             while (true) {
                 Thread.sleep(wasInSync ? POLL_INTERVAL : SYNC_POLL_INTERVAL);
                 updateOrKeep();
             }
-        } catch (InterruptedException ended) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     /** Updates the file. After a failure the file keeps its content, and the failure is logged once. */

@@ -1,5 +1,6 @@
 package io.weir.node.host;
 
+import io.weir.model.Interrupts;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.linux.KernelException;
@@ -52,7 +53,7 @@ public final class SystemdNotifier implements AutoCloseable {
         this.status = status;
         this.isResponsive = isResponsive;
         send("READY=1");
-        this.thread = Thread.ofVirtual().name("weir-service").start(this::run);
+        this.thread = Thread.ofVirtual().name("weir-service").start(() -> Interrupts.await(this::run));
     }
 
     /** Returns a notifier if the service manager has set {@code NOTIFY_SOCKET}. */
@@ -65,17 +66,13 @@ public final class SystemdNotifier implements AutoCloseable {
                         isResponsive));
     }
 
-    private void run() {
-        try {
+    private void run() throws InterruptedException {
             for (int tick = 1; ; tick++) {
                 Thread.sleep(INTERVAL);
                 if (isResponsive.getAsBoolean() && (tick % WATCHDOG_INTERVALS == 0 || !now().equals(sentStatus))) {
                     send("WATCHDOG=1");
                 }
             }
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     /** Returns the status text. On failure, returns the last text sent, so that the watchdog messages continue. */

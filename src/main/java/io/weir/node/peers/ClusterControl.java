@@ -1,5 +1,6 @@
 package io.weir.node.peers;
 
+import io.weir.model.Interrupts;
 import io.weir.api.Cluster;
 import io.weir.api.ClusterNode;
 import io.weir.api.ClusterStatus;
@@ -47,7 +48,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 service.keys(),
                 service.behind(),
                 service.exclusion().or(membership::alone),
-                facts(service.facts()),
+                new FactStatus(service.facts().unsynchronizedPeers(), service.facts().counts()),
                 service.replication(),
                 promoted(),
                 refused(membership),
@@ -73,10 +74,6 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         };
         return new ClusterNode(
                 member.node(), state, member.boot(), member.address().toString(), member.since());
-    }
-
-    private static FactStatus facts(SharedFacts shared) {
-        return new FactStatus(shared.unsynchronizedPeers(), shared.counts());
     }
 
     /** Returns the number of flows taken over from peers. */
@@ -112,13 +109,11 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
     }
 
     private static void await(BooleanSupplier condition, long deadline) {
-        try {
+        Interrupts.await(() -> {
             while (!condition.getAsBoolean() && System.nanoTime() - deadline < 0) {
                 Thread.sleep(POLL_MILLIS);
             }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        });
     }
 
     @Override

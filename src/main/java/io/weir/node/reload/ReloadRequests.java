@@ -18,7 +18,7 @@ public final class ReloadRequests implements AutoCloseable {
     private final Consumer<String> reload;
     private final Set<String> reasons = new LinkedHashSet<>();
     private final Thread thread =
-            Thread.ofPlatform().name("weir-reload").daemon().unstarted(this::run);
+            Thread.ofPlatform().name("weir-reload").daemon().unstarted(() -> Interrupts.await(this::run));
     private boolean closed;
 
     /** @param reload runs a reload, and receives the reasons for the log; must not throw */
@@ -36,14 +36,10 @@ public final class ReloadRequests implements AutoCloseable {
         notifyAll();
     }
 
-    private void run() {
-        try {
+    private void run() throws InterruptedException {
             for (Collection<String> why = next(); !why.isEmpty(); why = next()) {
                 reload.accept(String.join(", ", why));
             }
-        } catch (InterruptedException ended) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     /** Waits for reload requests and returns their reasons. Returns an empty collection after {@link #close}. */

@@ -1,5 +1,6 @@
 package io.weir.node.state;
 
+import io.weir.model.Interrupts;
 import io.weir.cluster.SharedFacts;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.State;
@@ -136,11 +137,10 @@ public final class StateStore implements AutoCloseable {
     /** Starts storing each change. Call this after the first configuration has been applied. */
     public void start() {
         isStarted = true;
-        Thread.ofPlatform().name("weir-state").daemon().start(this::storeChanges);
+        Thread.ofPlatform().name("weir-state").daemon().start(() -> Interrupts.await(this::storeChanges));
     }
 
-    private void storeChanges() {
-        try {
+    private void storeChanges() throws InterruptedException {
             long pauseNanos;
             Snapshot seen = engine.snapshot();
             do {
@@ -149,9 +149,6 @@ public final class StateStore implements AutoCloseable {
                 pauseNanos = Math.min(PAUSE_FACTOR * (System.nanoTime() - began), MAX_WAIT.toNanos());
                 seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
             } while (!closed.await(pauseNanos, TimeUnit.NANOSECONDS) && !engine.isClosed());
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     private synchronized void store() {
@@ -181,13 +178,11 @@ public final class StateStore implements AutoCloseable {
 
     /** Runs the work on another thread, because an interrupt of the caller would close the file in mid-write. */
     private static void runWithTimeout(Runnable work) {
-        try {
+        Interrupts.await(() -> {
             if (!Thread.ofVirtual().name("weir-state-flush").start(work).join(FLUSH_TIMEOUT)) {
                 LOG.warn("the last change is not stored after {} s: check the disk", FLUSH_TIMEOUT.toSeconds());
             }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        });
     }
 
     /** Returns why the state cannot be saved, or why it could not be restored at startup; empty if all is well. */
