@@ -99,8 +99,8 @@ static __always_inline int send_datagram(hook_context *context, const struct pac
 }
 
 /*
- * Returns a verdict or an enum fast_result. The family is a compile-time constant. Only global functions get the copy of
- * the packet in scratch, so that the compiler can keep the original in registers.
+ * Returns a verdict or an enum fast_result. The family is a compile-time constant. The packet is a local variable that
+ * the compiler can keep in registers. Global functions need a pointer to memory, so they get a copy in scratch->packet.
  */
 static __always_inline int forward_datagram(hook_context *context, struct scratch *scratch, enum family family)
 {

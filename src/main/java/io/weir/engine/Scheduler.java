@@ -27,7 +27,7 @@ public final class Scheduler implements AutoCloseable {
     /** The pause after a failure, so that a failing loop does not use a whole processor. */
     private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
-    private static final Duration NO_DELAY = Duration.ofNanos(1); // the executor refuses 0
+    private static final Duration NO_DELAY = Duration.ofNanos(1); // the executor rejects a delay of 0
 
     public interface Task {
         void run() throws InterruptedException;
@@ -73,7 +73,7 @@ public final class Scheduler implements AutoCloseable {
             try {
                 task.run();
             } catch (RuntimeException failed) {
-                failures.write(more -> LOG.warn("background task {} failed and runs again{}", name, more, failed));
+                failures.write(more -> LOG.warn("background task {} failed and will run again{}", name, more, failed));
                 Thread.sleep(retryDelay);
             }
         } catch (InterruptedException closed) {
