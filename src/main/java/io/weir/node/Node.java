@@ -43,7 +43,6 @@ import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.ServerMacs;
 import io.weir.node.operations.EngineOperations;
 import io.weir.node.operations.NodeStats;
-import io.weir.node.operations.SnapshotLookup;
 import io.weir.node.operations.StoredClients;
 import io.weir.node.operations.TrackedConnections;
 import io.weir.node.peers.ClusterControl;
@@ -61,6 +60,7 @@ import io.weir.stats.DataPathCounts;
 import io.weir.stats.FailureLog;
 import io.weir.stats.FlowStatistics;
 import io.weir.stats.FlowStream;
+import io.weir.stats.IndexLookup;
 import io.weir.stats.diagnosis.Diagnosis;
 import java.nio.file.Path;
 import java.util.List;
@@ -69,6 +69,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -334,6 +335,20 @@ public final class Node implements AutoCloseable {
             resources.close();
         } finally {
             releasePins.run();
+        }
+    }
+
+    /** Maps the data path's indexes to proxies and targets, using the engine's latest snapshot. */
+    private record SnapshotLookup(Supplier<Snapshot> snapshot) implements IndexLookup {
+
+        @Override
+        public Optional<String> proxy(int number) {
+            return Optional.ofNullable(snapshot.get().proxyNames().get(number));
+        }
+
+        @Override
+        public Optional<Endpoint> target(int index) {
+            return Optional.ofNullable(snapshot.get().targets().get(index));
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.weir.stats;
 
 import io.weir.model.AccessLog;
+import io.weir.stats.AccessLogWriter.AccessLogLoss;
 import java.util.Optional;
 
 /**

@@ -58,7 +58,10 @@ final class Flows {
                 random.nextBoolean() ? "" : "proxy-" + random.nextInt(100),
                 Duration.ofMillis(random.nextLong(0x1_0000_0000L)),
                 Duration.ofMillis(random.nextLong(0x1_0000_0000L)),
-                protocol == Protocol.TCP && random.nextInt(8) == 0 ? Optional.of(splice(random)) : Optional.empty(), Optional.empty(), Optional.empty(), CloseFlags.NONE);
+                protocol == Protocol.TCP && random.nextInt(8) == 0 ? Optional.of(splice(random)) : Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                CloseFlags.NONE);
     }
 
     static Flow.Splice splice(Random random) {

@@ -178,7 +178,10 @@ final class ModelTables implements OwnFlows, Shadows {
                 way.proxy(),
                 Duration.ofNanos(age),
                 Duration.ofNanos(idle).truncatedTo(ChronoUnit.SECONDS),
-                way.splice(), Optional.empty(), Optional.empty(), CloseFlags.NONE);
+                way.splice(),
+                Optional.empty(),
+                Optional.empty(),
+                CloseFlags.NONE);
         return FlowCopies.withDirectReturn(FlowCopies.withSource(flow, way.source()), way.directReturn());
     }
 

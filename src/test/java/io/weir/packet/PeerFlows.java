@@ -61,7 +61,10 @@ public final class PeerFlows {
                 flow.proxy(),
                 flow.age(),
                 idle,
-                flow.splice(), Optional.empty(), Optional.empty(), CloseFlags.NONE);
+                flow.splice(),
+                Optional.empty(),
+                Optional.empty(),
+                CloseFlags.NONE);
     }
 
     /** Returns a copy of the flow that was established the given time ago. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.Feed;
 import io.weir.model.Subscription;
+import io.weir.stats.AccessLogWriter.AccessLogLoss;
 import io.weir.stats.FlowEvent.Closed;
 import java.io.IOException;
 import java.nio.file.Files;

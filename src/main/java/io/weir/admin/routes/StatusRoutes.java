@@ -1,6 +1,5 @@
 package io.weir.admin.routes;
 
-import io.weir.cluster.NodeNames;
 import io.weir.admin.HttpError;
 import io.weir.admin.ManagedNode;
 import io.weir.admin.routes.EventStreams.StreamsView;
@@ -8,6 +7,7 @@ import io.weir.admin.routes.Route.Access;
 import io.weir.admin.views.Views;
 import io.weir.admin.views.Views.InterfaceView;
 import io.weir.api.Stats;
+import io.weir.cluster.NodeNames;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
 import io.weir.model.BgpStatus;
@@ -15,9 +15,6 @@ import io.weir.model.Outage;
 import io.weir.model.Outage.Ongoing;
 import io.weir.model.SourceUse;
 import io.weir.stats.DataPathCounts.Verdict;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -315,10 +315,12 @@ public final class Takeover implements AutoCloseable {
             long now = PortIndex.exists(objects.maps()) ? (long) PortIndex.SET_BYTES * sizes.portSets() : 0;
             long full = now;
             for (BpfMap map : objects.maps().values()) {
-                long buckets =
-                        isHash(map) ? (long) BUCKET_BYTES * powerOfTwo(map.info().maxEntries()) : 0;
+                long buckets = isHash(map)
+                        ? (long) BUCKET_BYTES * powerOfTwo(map.info().maxEntries())
+                        : 0;
                 boolean preallocated = (map.info().flags() & MapInfo.NO_PREALLOC) == 0;
-                long element = preallocated || !isHash(map) ? elementBytes(map) : allocated(elementBytes(map) + LIST_BYTES);
+                long element =
+                        preallocated || !isHash(map) ? elementBytes(map) : allocated(elementBytes(map) + LIST_BYTES);
                 long elements = map.info().maxEntries() * element;
                 now += buckets + (preallocated ? elements : 0);
                 full += buckets + elements;

@@ -202,7 +202,8 @@ public record Image(
         static PackedIndices copyOf(List<Integer> values) {
             return values instanceof PackedIndices packed
                     ? packed
-                    : new PackedIndices(values.stream().mapToInt(Integer::intValue).toArray());
+                    : new PackedIndices(
+                            values.stream().mapToInt(Integer::intValue).toArray());
         }
 
         int[] toArrayOfInts() {

@@ -125,17 +125,17 @@ public final class Engine implements AutoCloseable {
     /** Runs the loop in a thread of its own until {@link #close}. */
     public synchronized Engine start() {
         if (thread.isEmpty() && !closed) {
-            thread =
-                    Optional.of(Thread.ofPlatform().name("weir-engine").daemon().start(() -> Interrupts.await(this::run)));
+            thread = Optional.of(
+                    Thread.ofPlatform().name("weir-engine").daemon().start(() -> Interrupts.await(this::run)));
         }
         return this;
     }
 
     private void run() throws InterruptedException {
-            while (!closed) {
-                mailbox.await(pause(clock.getAsLong()), reconciliation.isReady());
-                runOnce(clock.getAsLong());
-            }
+        while (!closed) {
+            mailbox.await(pause(clock.getAsLong()), reconciliation.isReady());
+            runOnce(clock.getAsLong());
+        }
     }
 
     private long pause(long now) {

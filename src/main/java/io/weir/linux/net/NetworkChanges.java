@@ -121,7 +121,8 @@ public final class NetworkChanges implements AutoCloseable {
             for (NetlinkMessage message : messages) {
                 boolean isNeighbour =
                         message.type() == Neighbours.RTM_NEWNEIGH || message.type() == Neighbours.RTM_DELNEIGH;
-                isRelevant |= !isNeighbour || changes(Neighbours.entry(message), message.type() == Neighbours.RTM_DELNEIGH);
+                isRelevant |=
+                        !isNeighbour || changes(Neighbours.entry(message), message.type() == Neighbours.RTM_DELNEIGH);
             }
             return isRelevant;
         }

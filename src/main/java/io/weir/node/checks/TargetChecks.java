@@ -224,7 +224,8 @@ final class TargetChecks implements AutoCloseable {
             int port = probe.place().port();
             return proxies.getOrDefault(probe.place().address(), List.of()).stream()
                     .filter(proxy -> proxy.listen().ports().stream().anyMatch(ports -> ports.contains(port)))
-                    .filter(_ -> probe.check().needsPort() && probe.place().zone().isEmpty())
+                    .filter(_ ->
+                            probe.check().needsPort() && probe.place().zone().isEmpty())
                     .findFirst()
                     .map(Proxy::name)
                     .map(proxy -> target + ": its checks go to " + probe.place() + ", where proxy " + proxy

@@ -1,6 +1,5 @@
 package io.weir.node.checks;
 
-import io.weir.model.Interrupts;
 import io.weir.admin.metrics.CheckLatencies;
 import io.weir.cluster.facts.LocalChecks;
 import io.weir.engine.RefusedException;
@@ -10,6 +9,7 @@ import io.weir.engine.facts.CheckResults;
 import io.weir.engine.loop.Engine;
 import io.weir.model.Desired;
 import io.weir.model.HealthCheck;
+import io.weir.model.Interrupts;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;

@@ -80,10 +80,10 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     private void run() throws InterruptedException {
-            while (true) {
-                Thread.sleep(wasInSync ? POLL_INTERVAL : SYNC_POLL_INTERVAL);
-                updateOrKeep();
-            }
+        while (true) {
+            Thread.sleep(wasInSync ? POLL_INTERVAL : SYNC_POLL_INTERVAL);
+            updateOrKeep();
+        }
     }
 
     /** Updates the file. After a failure the file keeps its content, and the failure is logged once. */

@@ -1,10 +1,10 @@
 package io.weir.node.host;
 
-import io.weir.model.Interrupts;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.linux.KernelException;
 import io.weir.linux.NotifySocket;
+import io.weir.model.Interrupts;
 import io.weir.model.Plural;
 import java.time.Duration;
 import java.util.List;
@@ -67,12 +67,12 @@ public final class SystemdNotifier implements AutoCloseable {
     }
 
     private void run() throws InterruptedException {
-            for (int tick = 1; ; tick++) {
-                Thread.sleep(INTERVAL);
-                if (isResponsive.getAsBoolean() && (tick % WATCHDOG_INTERVALS == 0 || !now().equals(sentStatus))) {
-                    send("WATCHDOG=1");
-                }
+        for (int tick = 1; ; tick++) {
+            Thread.sleep(INTERVAL);
+            if (isResponsive.getAsBoolean() && (tick % WATCHDOG_INTERVALS == 0 || !now().equals(sentStatus))) {
+                send("WATCHDOG=1");
             }
+        }
     }
 
     /** Returns the status text. On failure, returns the last text sent, so that the watchdog messages continue. */

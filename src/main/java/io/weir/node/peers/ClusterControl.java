@@ -1,6 +1,5 @@
 package io.weir.node.peers;
 
-import io.weir.model.Interrupts;
 import io.weir.api.Cluster;
 import io.weir.api.ClusterNode;
 import io.weir.api.ClusterStatus;
@@ -8,7 +7,6 @@ import io.weir.api.FactStatus;
 import io.weir.api.SyncResult;
 import io.weir.cluster.Member;
 import io.weir.cluster.Membership;
-import io.weir.cluster.SharedFacts;
 import io.weir.cluster.link.LinkRefusal;
 import io.weir.cluster.revision.ConfigFrame;
 import io.weir.dataplane.abi.Reason;
@@ -17,6 +15,7 @@ import io.weir.engine.RefusedException;
 import io.weir.engine.loop.Engine;
 import io.weir.flow.ReplicationStatus;
 import io.weir.model.Cluster.Seed;
+import io.weir.model.Interrupts;
 import io.weir.model.NodeId;
 import io.weir.model.Subscription;
 import io.weir.policy.Decision;
@@ -48,7 +47,8 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
                 service.keys(),
                 service.behind(),
                 service.exclusion().or(membership::alone),
-                new FactStatus(service.facts().unsynchronizedPeers(), service.facts().counts()),
+                new FactStatus(
+                        service.facts().unsynchronizedPeers(), service.facts().counts()),
                 service.replication(),
                 promoted(),
                 refused(membership),

@@ -11,6 +11,7 @@ import io.weir.engine.RefusedException;
 import io.weir.model.Change;
 import io.weir.model.Cluster;
 import io.weir.model.Desired;
+import io.weir.model.Plural;
 import io.weir.model.Proxy;
 import io.weir.node.peers.ClusterService.ClusterReload;
 import io.weir.node.reload.ConfigSource.Wanted;
@@ -18,6 +19,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -216,5 +218,50 @@ public final class Reload {
                 changes.size() > MAX_LISTED ? Stream.of("and " + (changes.size() - MAX_LISTED) + " more") : Stream.of();
         return Stream.concat(changes.stream().limit(MAX_LISTED).map(Change::detailedLine), more)
                 .toList();
+    }
+
+    /**
+     * Tracks API changes that are not in the configuration file. The next reload or restart would undo them. With revisions
+     * (a stored configuration history), every change is saved, so there is nothing to track.
+     */
+    public static final class UnsavedChanges {
+
+        private final Supplier<Desired> running;
+        private Optional<Desired> file = Optional.empty();
+        private Optional<Desired> compared = Optional.empty();
+        private List<Change> changes = List.of();
+        private boolean isReloading;
+
+        UnsavedChanges(Supplier<Desired> running) {
+            this.running = running;
+        }
+
+        /** Records the content of the configuration file after it was applied, as the baseline for comparisons. */
+        public synchronized void read(Desired desired) {
+            file = Optional.of(desired).filter(_ -> !desired.settings().revisions());
+            compared = Optional.empty();
+        }
+
+        /** Suspends the comparison with the file during a reload, whose changes must not count as API changes. */
+        synchronized void reloading(boolean now) {
+            isReloading = now;
+        }
+
+        /** Returns how the file differs from the running configuration. Empty if there is no file or revisions are on. */
+        public synchronized Optional<List<Change>> toFile() {
+            Desired present = running.get();
+            if (!isReloading && file.isPresent() && !compared.equals(Optional.of(present))) {
+                changes = Changes.between(present, file.get());
+                compared = Optional.of(present);
+            }
+            return file.map(_ -> changes);
+        }
+
+        public Optional<String> warning() {
+            return toFile().filter(all -> !all.isEmpty())
+                    .map(
+                            all -> "the node's file lacks " + Plural.of(all.size(), "change")
+                                    + " made through an API, which a reload or a restart would undo: 'weir cluster diff' shows the differences");
+        }
     }
 }

@@ -37,9 +37,9 @@ public final class ReloadRequests implements AutoCloseable {
     }
 
     private void run() throws InterruptedException {
-            for (Collection<String> why = next(); !why.isEmpty(); why = next()) {
-                reload.accept(String.join(", ", why));
-            }
+        for (Collection<String> why = next(); !why.isEmpty(); why = next()) {
+            reload.accept(String.join(", ", why));
+        }
     }
 
     /** Waits for reload requests and returns their reasons. Returns an empty collection after {@link #close}. */

@@ -1,6 +1,5 @@
 package io.weir.node.state;
 
-import io.weir.model.Interrupts;
 import io.weir.cluster.SharedFacts;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.State;
@@ -8,6 +7,7 @@ import io.weir.engine.image.Image;
 import io.weir.engine.loop.Engine;
 import io.weir.linux.KernelFile;
 import io.weir.model.Desired;
+import io.weir.model.Interrupts;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
@@ -141,14 +141,14 @@ public final class StateStore implements AutoCloseable {
     }
 
     private void storeChanges() throws InterruptedException {
-            long pauseNanos;
-            Snapshot seen = engine.snapshot();
-            do {
-                long began = System.nanoTime();
-                store();
-                pauseNanos = Math.min(PAUSE_FACTOR * (System.nanoTime() - began), MAX_WAIT.toNanos());
-                seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
-            } while (!closed.await(pauseNanos, TimeUnit.NANOSECONDS) && !engine.isClosed());
+        long pauseNanos;
+        Snapshot seen = engine.snapshot();
+        do {
+            long began = System.nanoTime();
+            store();
+            pauseNanos = Math.min(PAUSE_FACTOR * (System.nanoTime() - began), MAX_WAIT.toNanos());
+            seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
+        } while (!closed.await(pauseNanos, TimeUnit.NANOSECONDS) && !engine.isClosed());
     }
 
     private synchronized void store() {

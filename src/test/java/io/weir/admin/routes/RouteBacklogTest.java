@@ -2,6 +2,7 @@ package io.weir.admin.routes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.admin.routes.EventStreams.RouteBacklog;
 import io.weir.engine.RouteChange;
 import io.weir.model.Endpoint;
 import io.weir.model.Feed;
