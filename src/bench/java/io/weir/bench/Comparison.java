@@ -41,7 +41,7 @@ final class Comparison {
         List<List<Map<Figure, Double>>> results = List.of(new ArrayList<>(), new ArrayList<>());
         Path log = Files.createDirectories(Report.directory()).resolve("against.log");
         for (int turn = 0; turn < 2 * rounds; turn++) {
-            // The order is ABBA, so that a machine that slowly gets faster or slower favors neither tree.
+            // Each round begins with the tree that ran last, so that a drift in the machine's speed favors neither.
             int side = (turn + 1) / 2 % 2;
             System.err.printf("weir: run %d of %d, in %s%n", turn + 1, 2 * rounds, trees.get(side));
             int status = bench(trees.get(side), arguments, log);
@@ -109,7 +109,7 @@ final class Comparison {
         if (!Stream.concat(own.stream(), other.stream()).allMatch(round -> round.containsKey(figure))) {
             return "not in every run";
         }
-        // Two zeros, such as two counts of broken connections, are equal too.
+        // Equal values have the ratio 1 even if both are 0, such as two counts of broken connections.
         Samples ratios = new Samples(IntStream.range(0, own.size())
                 .mapToDouble(round ->
                         own.get(round).get(figure).equals(other.get(round).get(figure))

@@ -17,7 +17,7 @@ class ComparisonTest {
     Path directory;
 
     @Test
-    void a_figure_is_divided_round_by_round_and_printed_with_its_lowest_and_highest_ratio() throws IOException {
+    void the_median_lowest_and_highest_ratio_of_the_rounds_are_printed() throws IOException {
         List<String> lines = Comparison.lines(
                 List.of(run("SYN", 90), run("SYN", 100), run("SYN", 330)),
                 List.of(run("SYN", 100), run("SYN", 200), run("SYN", 300)));

@@ -58,7 +58,7 @@ class SchedulerTest {
         assertThat(received.take() + " " + received.take()).isEqualTo("first second");
     }
 
-    /** With the pause that follows the failure of other tasks, these events would take 100 s, and the test would time out. */
+    /** If each failure caused a pause of 100 ms, the test would take 100 s and time out. */
     @Test
     void a_consumer_that_throws_gets_the_next_event_without_a_pause() throws InterruptedException {
         Feed<Integer> feed = new Feed<>();

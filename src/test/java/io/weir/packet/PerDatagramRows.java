@@ -222,7 +222,7 @@ final class PerDatagramRows {
                 }));
     }
 
-    /** Datagrams that the fast path of XDP must leave alone, although earlier datagrams have turned it on. */
+    /** Datagrams that need special handling. Each row first sends an ordinary datagram, which enables the XDP fast path. */
     private static List<Row> exceptions() {
         return List.of(
                 row(Mode.DIRECT, "a datagram from another server of the VIP is not balanced again", socket -> {
