@@ -119,7 +119,9 @@ static __always_inline int forward_datagram(hook_context *context, struct scratc
 		if ((service->flags & SERVICE_ACCESS && is_denied(&scratch->packet, (struct service *)service)) ||
 		    bypasses_listener(context, &scratch->packet, service))
 			return SLOW_PATH;
-		return send_datagram(context, &packet, &scratch->entry, service, settings);
+		/* IPv6 addresses do not fit in the registers, and would take too much stack. */
+		return send_datagram(context, family == FAMILY_V4 ? &packet : &scratch->packet, &scratch->entry,
+				     service, settings);
 	}
 	/* With :hairpin, some clients get NAT, and so may have an old flow that must be ended. */
 	if (!(service->flags & SERVICE_FULL_NAT) || is_multicast(context, &packet))
