@@ -281,6 +281,18 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 	return bind_reset(binding, reason);
 }
 
+/*
+ * Makes the entry's half-open flow time out now, so that a drain does not wait for it. Each retransmission has restarted
+ * its timeout. The flow is not removed here, because the expiry timer reports the failure and counts it for the target.
+ */
+static __always_inline void time_out_handshake(struct flow_entry *entry, const struct settings *settings)
+{
+	if (!record_peek(entry, DIRECTION_FORWARD, IN_HANDSHAKE))
+		return;
+	entry->flow.seen = jiffies() - half_open_timeout(settings, &entry->flow) - 1;
+	record_write(entry, IN_HANDSHAKE);
+}
+
 /* Continues parsing the buffered bytes, and decides whether to wait for more. */
 static __always_inline enum bind_step read_hello(struct hello *hello, struct hello_scratch *binding,
 						 const struct settings *settings)
@@ -330,8 +342,10 @@ __noinline enum bind_step receive_segment(hook_context *context, struct scratch 
 		return read_hello(hello, binding, settings);
 	if (!is_due(hello->due))
 		return bind_consume(binding);
-	if (is_due(hello->since + settings->syn_timeout))
+	if (is_due(hello->since + settings->syn_timeout)) {
+		time_out_handshake(&scratch->entry, settings);
 		return abort_hello(hello, binding, REASON_TARGET_SILENT);
+	}
 	if (hello->stage == STAGE_CONNECTING)
 		return BIND_CONNECT;
 	hello_back_off(hello, settings->hz / REPLAYS_A_SECOND, settings);

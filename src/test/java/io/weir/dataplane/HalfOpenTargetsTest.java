@@ -8,6 +8,7 @@ import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.Jiffies;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.attach.Detach;
+import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.flows.HalfOpenTargets;
 import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.maps.Counters;
@@ -21,6 +22,7 @@ import io.weir.model.Protocol;
 import io.weir.model.Settings;
 import io.weir.testing.KernelTest;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -76,6 +78,43 @@ class HalfOpenTargetsTest {
             assertThat(dataplane.flowsOn(7))
                     .as("the flows that use the target's index")
                     .isEqualTo(4);
+        }
+    }
+
+    @Test
+    void a_drain_waits_for_an_unacknowledged_proxy_header_for_only_30_seconds() {
+        try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
+            dataplane.apply(new Write.PutTarget(7, TARGET));
+            var header = new EarlierFlow.Translation(FlowAbi.MODE_PROXY_V2, FlowAbi.SOURCE_NONE, 0, 0, 0);
+            AdoptedFlows.put(
+                    pins.resolve(AbiCheck.hash()),
+                    List.of(
+                            halfOpen(40001, Protocol.TCP, FlowState.SYN_RECEIVED, header),
+                            halfOpen(40002, Protocol.TCP, FlowState.GUEST, header)));
+
+            assertThat(countAfterIdleTime(Duration.ofSeconds(29))).isEqualTo(2);
+            assertThat(countAfterIdleTime(Duration.ofSeconds(31))).isEqualTo(1);
+        }
+    }
+
+    /** Counts the half-open flows as if they had been idle for this time. */
+    private long countAfterIdleTime(Duration idle) {
+        Map<String, BpfMap> maps = MapSets.open(pins.resolve(AbiCheck.hash()));
+        try {
+            long[] seen = {0};
+            FlowTable.walkRecords(maps.get(MapShape.FLOWS), stored -> {
+                seen[0] = stored.get(FlowAbi.Flow.SEEN);
+                return true;
+            });
+            return new HalfOpenTargets(
+                            maps.get(MapShape.FLOWS),
+                            new Counters(maps::get),
+                            Jiffies.FASTEST,
+                            () -> seen[0] + Jiffies.FASTEST.of(idle),
+                            System::nanoTime)
+                    .on(3, 7);
+        } finally {
+            maps.values().forEach(BpfMap::close);
         }
     }
 

@@ -242,6 +242,9 @@ final class BindingRows {
                                 caller.isWokenAfter(pause).sent(story.forwarded(caller.call()));
                             }
                             caller.isWokenAfter(15.25).answered(Reason.TARGET_SILENT, caller.reset());
+                            assertThat(story.halfOpen(CLIENT, VIP, Transport.TCP))
+                                    .as("the flow, for which a drain would wait")
+                                    .isEmpty();
                             story.client(caller.hello()).answered(CONNECTION_UNKNOWN, caller.reset());
                             story.ticksAfter(60);
                         },

@@ -30,6 +30,9 @@ public final class HalfOpenTargets {
     /** How long a drain waits for further answers after the last datagram of a {@code :per-datagram} record. */
     private static final Duration ANSWER_TIME = Duration.ofSeconds(3);
 
+    /** How long a drain waits for a target to acknowledge a PROXY header, after the flow's last packet. */
+    private static final Duration HEADER_TIME = Duration.ofSeconds(30);
+
     private final BpfMap table;
     private final Jiffies jiffies;
     private final LongSupplier clock;
@@ -81,7 +84,7 @@ public final class HalfOpenTargets {
         Map<Place, Long> found = new HashMap<>();
         long now = clock.getAsLong();
         FlowTable.walkRecords(table, stored -> {
-            if (stored.state().isHalfOpen() && !isUnconfirmedDsrAdoption(stored) && !isIdlePerDatagram(stored, now)) {
+            if (stored.state().isHalfOpen() && !isUnconfirmedDsrAdoption(stored) && !isIdle(stored, now)) {
                 int target = stored.getInt(FlowAbi.Flow.TARGET);
                 found.merge(new Place(stored.proxy(), target), 1L, Long::sum);
             }
@@ -91,12 +94,15 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Whether a {@code :per-datagram} record expects no more answers. It stays for the whole UDP timeout, but a drain
-     * need not wait for it, because a drained target gets no more datagrams.
+     * Whether a record expects no more packets, although its timeout has not passed. A {@code :per-datagram} record
+     * stays for the UDP timeout, but a drained target gets no more datagrams. A flow whose PROXY header was never
+     * acknowledged stays for hours, also on a node that lost its VIP during that handshake.
      */
-    private boolean isIdlePerDatagram(StoredFlow stored, long now) {
-        return stored.state() == FlowState.PER_DATAGRAM
-                && Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now) > jiffies.of(ANSWER_TIME);
+    private boolean isIdle(StoredFlow stored, long now) {
+        long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);
+        boolean hasHeader = (stored.get(FlowAbi.Flow.MODE) & (FlowAbi.MODE_PROXY_V1 | FlowAbi.MODE_PROXY_V2)) != 0;
+        return (stored.state() == FlowState.PER_DATAGRAM && idle > jiffies.of(ANSWER_TIME))
+                || (stored.state() == FlowState.SYN_RECEIVED && hasHeader && idle > jiffies.of(HEADER_TIME));
     }
 
     /**
