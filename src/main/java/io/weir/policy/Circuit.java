@@ -20,7 +20,7 @@ import java.util.OptionalLong;
  * <p>Rows are states, and columns are events. "Held" means that the operator opened the circuit. PeerOpened and
  * PeerClosed copy a peer's state, including "held", and are never refused.
  *
- * <p>The circuit opens when the errors in the sliding window reach both error-threshold and error-rate-threshold.
+ * <p>An error opens the circuit if the sliding window then reaches both error-threshold and error-rate-threshold.
  * With fewer than min-requests connections in the window, only error-threshold applies. An open circuit counts nothing.
  * If the circuit breaker is disabled on this node, the circuit is closed unless it is held.
  *
@@ -121,7 +121,7 @@ public sealed interface Circuit {
                     : Transition.to(CLOSED, "the circuit breaker was switched off");
         }
         return switch (this) {
-            case Closed closed -> counted(closed.window.plus(sample, breaker.window(), now), breaker, now);
+            case Closed closed -> counted(closed.window, sample, breaker, now);
             case Open open
             when held || now < open.since + breaker.resetTimeout().toMillis() -> Transition.stayed(open);
             case Open open ->
@@ -133,12 +133,14 @@ public sealed interface Circuit {
         };
     }
 
-    private static Transition<Circuit> counted(ErrorWindow window, CircuitBreaker breaker, long now) {
+    private static Transition<Circuit> counted(ErrorWindow before, Sample sample, CircuitBreaker breaker, long now) {
+        ErrorWindow window = before.plus(sample, breaker.window(), now);
         Sample total = window.total();
         boolean rateCounts = total.concluded() >= breaker.minRequests();
         boolean tooMany = total.errors() >= breaker.errorThreshold()
                 && (!rateCounts || total.errorRate() >= breaker.errorRateThreshold());
-        if (!tooMany) {
+        // The error rate also rises when old successes leave the window. By then the target may have recovered.
+        if (!tooMany || sample.errors() == 0) {
             return Transition.stayed(new Closed(window));
         }
         String why = Plural.of(total.errors(), "error") + " in " + Plural.of(total.concluded(), "connection")

@@ -69,6 +69,7 @@ class CircuitTest {
             with enough of them the rate counts    | 1:11/11/5                            | C
             errors add up                          | 1:2/2/2 20:2/2/2 40:1/1/1            | C C O
             errors are forgotten after a minute    | 1:4/4/4 62:1/1/1                     | C C
+            old successes are forgotten first      | 1:20/20/0 30:5/5/5 62: 63:1/1/0 64:1/1/1 | C C C C O
             resets just after good handshakes      | 1:12/12/0 2:0/0/6                    | C O
             failed checks of a target without connections | 1:0/1/1 2:0/1/1 3:0/1/1 4:0/1/1 5:0/1/1 | C C C C O
             errors while it is open change nothing | 1:5/5/5 2:0/9/9 30: 31:              | O O O H
