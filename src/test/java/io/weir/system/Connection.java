@@ -117,9 +117,6 @@ final class Connection {
     volatile boolean timedOut;
     volatile boolean wasReset;
 
-    /** Whether a UDP client got an ICMP "port unreachable" error. */
-    volatile boolean wasRefused;
-
     /** When the client began its last complete exchange. The connection's idle time cannot have begun earlier. */
     volatile double lastExchange = NEVER;
 

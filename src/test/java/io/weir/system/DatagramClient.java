@@ -70,7 +70,6 @@ final class DatagramClient implements Runnable {
         } catch (ProtocolException wrong) {
             flow.corruption = Optional.of(wrong.getMessage());
         } catch (IOException failed) {
-            flow.wasRefused = failed instanceof PortUnreachableException;
             flow.failure = Optional.of(failed.toString());
         } finally {
             flow.clientEnded = history.now();

@@ -59,9 +59,6 @@ record Judge(History history) {
         if (one.wasReset && one.isDueForIdleReset(one.clientEnded)) {
             return Optional.empty();
         }
-        if (wasRefusedDuringVipMove(one)) {
-            return Optional.empty();
-        }
         boolean isUdp = one.plan.kind() == Kind.UDP;
         if (history.wasOpenIn(Rule.MAY_END, one)) {
             return when(one.timedOut, BOTH_ENDS_LEARN, one, "");
@@ -70,18 +67,6 @@ record Judge(History history) {
             return when(true, NEW_CONNECTIONS_SUCCEED, one, "");
         }
         return when(!isUdp || !history.wasOpenIn(Rule.POOL_CHANGES, one), CONNECTIONS_SURVIVE, one, "");
-    }
-
-    /**
-     * With {@code :per-datagram}, each datagram is a new connection. The kernel refuses those until a {@code :local}
-     * listener has noticed a VIP that moved to its node.
-     */
-    private boolean wasRefusedDuringVipMove(Connection one) {
-        return one.plan.isPerDatagram()
-                && one.plan.service().has(Feature.LOCAL_ADDRESS)
-                && one.wasRefused
-                && history.periods(Rule.MOVING, one)
-                        .anyMatch(period -> period.from <= one.clientEnded && one.clientEnded <= period.to);
     }
 
     private Optional<Violation> address(Connection one) {

@@ -41,7 +41,7 @@ class JudgeTest {
     @CsvSource({"4.9, true, true", "5.1, true, false", "5.1, false, true"})
     void an_idle_connection_may_end_only_by_a_reset_after_its_timeout(
             double idle, boolean wasReset, boolean isViolation) {
-        Connection connection = add(Set.of(Feature.RESET_IDLE), Kind.IDLE, 0);
+        Connection connection = add(Feature.RESET_IDLE, Kind.IDLE);
         connection.lastExchange = 1;
         connection.clientEnded = 1 + idle;
         connection.failure = Optional.of("ended");
@@ -53,7 +53,7 @@ class JudgeTest {
     @ParameterizedTest(name = "answers from {0} servers")
     @CsvSource({"1, true", "2, true", "3, false"})
     void the_datagrams_of_one_socket_must_reach_every_server(int servers, boolean isViolation) {
-        Connection flow = add(Set.of(Feature.PER_DATAGRAM), Kind.UDP, 0);
+        Connection flow = add(Feature.PER_DATAGRAM, Kind.UDP);
         for (int i = 0; i < DatagramClient.SPREAD_QUESTIONS; i++) {
             flow.datagramSources.put(i % servers, flow.peer.orElseThrow());
             flow.addDatagram(i, i, i % servers);
@@ -62,31 +62,18 @@ class JudgeTest {
         assertThat(violated()).isEqualTo(isViolation ? List.of(Invariant.DATAGRAMS_SPREAD) : List.of());
     }
 
-    @ParameterizedTest(name = "ended {0} s after the move, refused: {1}")
-    @CsvSource({"0.5, true, false", "0.5, false, true", "1.5, true, true"})
-    void a_local_listener_may_refuse_datagrams_only_just_after_its_vip_has_moved(
-            double delay, boolean wasRefused, boolean isViolation) {
-        History.Period move = history.begin(Rule.MOVING, _ -> true);
-        move.to = move.from + 1;
-        Connection flow = add(Set.of(Feature.PER_DATAGRAM, Feature.LOCAL_ADDRESS), Kind.UDP, -10);
-        flow.clientEnded = move.from + delay;
-        flow.failure = Optional.of("ended");
-        flow.wasRefused = wasRefused;
-
-        assertThat(violated()).isEqualTo(isViolation ? List.of(Invariant.CONNECTIONS_SURVIVE) : List.of());
-    }
-
     private List<Invariant> violated() {
         return new Judge(history)
                 .violations().stream().map(violation -> violation.invariant).toList();
     }
 
     /** Adds a connection that server 0 has served. */
-    private Connection add(Set<Feature> features, Kind kind, double began) {
+    private Connection add(Feature feature, Kind kind) {
         Address client = Address.CLIENTS.getFirst();
-        Plan plan = new Plan(new Service(1, features), "p1", 8010, Family.V4, client, kind, Opening.PLAIN, false);
-        Connection connection = new Connection(plan, 1, began);
-        connection.served = began;
+        Plan plan =
+                new Plan(new Service(1, Set.of(feature)), "p1", 8010, Family.V4, client, kind, Opening.PLAIN, false);
+        Connection connection = new Connection(plan, 1, 0);
+        connection.served = 0;
         connection.server = 0;
         connection.peer = Optional.of(new InetSocketAddress(client.inet(Family.V4), connection.id));
         history.add(connection);
