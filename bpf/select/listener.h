@@ -106,10 +106,20 @@ static __always_inline const struct service *listener_at(const __be32 *address, 
 	return service ?: bpf_map_lookup_elem(&ranges, &key);
 }
 
-/* This function is not inlined, so that its lookup key does not use the caller's stack space. */
+/*
+ * Whether a packet is addressed to this host. A client on this host can use a new VIP before user space has stored it
+ * in own_addresses, and the kernel would refuse that client. So a packet on lo counts too. Of 127.0.0.0/8, only the
+ * configured addresses count, because targets may use the others.
+ *
+ * This function is not inlined, so that its lookup key does not use the caller's stack space.
+ */
 __noinline bool is_for_own_address(struct packet *packet)
 {
-	return packet && is_own_address(packet->family, packet->key.destination);
+	if (!packet)
+		return false;
+	if (packet->interface == LOOPBACK_INTERFACE && !address_is_loopback(packet->family, packet->key.destination))
+		return true;
+	return is_own_address(packet->family, packet->key.destination);
 }
 
 /*

@@ -6,7 +6,6 @@ import io.weir.dataplane.host.StackedDevices;
 import io.weir.dataplane.host.Sysctls;
 import io.weir.dataplane.maps.HostTables;
 import io.weir.dataplane.maps.SettingsTable;
-import io.weir.dataplane.upgrade.LoadedPrograms;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.ServiceOptions;
 import io.weir.model.Endpoint;
@@ -37,11 +36,16 @@ final class HostSetup {
     private boolean hasNatListener;
     private boolean hasOtherListener;
 
-    HostSetup(Settings settings, LoadedPrograms loaded, SettingsTable settingsTable, HostRecord record) {
+    HostSetup(
+            Settings settings,
+            Attachments attachments,
+            SettingsTable settingsTable,
+            HostTables tables,
+            HostRecord record) {
         this.settings = settings;
-        this.attachments = loaded.attachments();
+        this.attachments = attachments;
         this.settingsTable = settingsTable;
-        this.tables = new HostTables(loaded.objects()::map);
+        this.tables = tables;
         this.sysctls = new Sysctls(record);
         this.stacked = new StackedDevices(sysctls);
     }

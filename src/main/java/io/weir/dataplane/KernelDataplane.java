@@ -70,6 +70,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     private final Counters counters;
     private final HalfOpenTargets halfOpen;
     private final FlowCommands commands;
+    private final HostTables hostTables;
     private final HostSetup host;
     private final LostFrames lost;
     private final PacketDelayLoop fragmentLoop;
@@ -97,7 +98,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         if (Sizes.of(settings).shadows() == 0) {
             ShadowTable.forgetAll(objects, commands, loaded.jiffies());
         }
-        this.host = new HostSetup(settings, loaded, tables.settings(), record);
+        this.hostTables = new HostTables(objects::map);
+        this.host = new HostSetup(settings, loaded.attachments(), tables.settings(), hostTables, record);
         this.lost = LostFrames.watch(objects::map);
         this.fragmentLoop = new PacketDelayLoop(PacketDelayLoop.Use.FRAGMENTS, record, objects);
         fragmentLoop.open();
@@ -230,6 +232,11 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
             sourceNat.networkChanged(this);
             host.refresh();
         });
+    }
+
+    /** Stores this host's current addresses. Thread-safe. */
+    public void writeOwnAddresses() {
+        KernelErrors.run(hostTables::writeAddresses);
     }
 
     /** Recomputes the ports for source NAT from the host's ephemeral port range. Thread-safe. */

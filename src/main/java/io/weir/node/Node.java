@@ -245,6 +245,7 @@ public final class Node implements AutoCloseable {
                 .collect(Collectors.toUnmodifiableSet());
         resources
                 .add(new HostWatch(engine, HostView.ofKernel(), onChange), HostWatch::close)
+                .onAddressChange(dataplane::writeOwnAddresses)
                 .start(fixedTargets);
     }
 

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.SocketException;
+import java.nio.channels.SocketChannel;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -167,6 +168,28 @@ class LocalClientsTest {
             try (Visit visit = Visit.open(office.balancer, vip, 95)) {
                 visit.greet(new byte[0]);
                 visit.exchange(1);
+            }
+        }
+    }
+
+    /** The daemon is stopped while the addresses are added, so that the first SYN surely precedes the map update. */
+    @Test
+    @Order(10)
+    void local_clients_are_not_refused_on_an_address_that_the_daemon_has_not_noticed_yet() throws IOException {
+        String proxy = everywhere(80, Office.FAR.both(), FULL);
+        office.weir.reconfigure(office.configuration(proxy, ""));
+        node.kill();
+        office.balancer.run("ip address add 10.77.0.1 dev eth0; ip address add fd00:77::1 dev eth0 nodad");
+        try (SocketChannel ipv4 = office.balancer.in(SocketChannel::open);
+                SocketChannel ipv6 = office.balancer.in(SocketChannel::open)) {
+            ipv4.configureBlocking(false);
+            ipv6.configureBlocking(false);
+            ipv4.connect(new InetSocketAddress("10.77.0.1", 80));
+            ipv6.connect(new InetSocketAddress("fd00:77::1", 80));
+            node = office.run(proxy, "");
+            for (SocketChannel client : List.of(ipv4, ipv6)) {
+                client.configureBlocking(true);
+                assertThat(client.finishConnect()).isTrue();
             }
         }
     }

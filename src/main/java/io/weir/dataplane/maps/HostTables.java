@@ -138,7 +138,7 @@ public final class HostTables {
         }
     }
 
-    private void writeAddresses() {
+    public synchronized void writeAddresses() {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
         for (byte[] address : OwnAddresses.all()) {
             wanted.put(key(NodeAbi.OwnAddress.encode(IpAddress.ofBytes(address))), PRESENT);

@@ -25,11 +25,11 @@ public final class NetworkChanges implements AutoCloseable {
     private static final int SO_RCVBUF = 8;
     private static final int RECEIVE_BYTES = 1 << 20;
 
-    /**
-     * The netlink multicast groups: RTMGRP_LINK, NEIGH, IPV4_IFADDR, IPV4_ROUTE, IPV6_IFADDR and IPV6_ROUTE. The last
-     * two bits are RTNLGRP_IPV4_NETCONF and IPV6_NETCONF, which report changes of the forwarding setting.
-     */
-    private static final int GROUPS = 0x1 | 0x4 | 0x10 | 0x40 | 0x100 | 0x400 | 1 << 23 | 1 << 24;
+    /** The netlink multicast groups RTMGRP_IPV4_IFADDR and IPV6_IFADDR. */
+    public static final int ADDRESSES = 0x10 | 0x100;
+
+    /** Adds RTMGRP_LINK, NEIGH, IPV4_ROUTE, IPV6_ROUTE, and the two NETCONF groups for the forwarding setting. */
+    public static final int ALL = ADDRESSES | 0x1 | 0x4 | 0x40 | 0x400 | 1 << 23 | 1 << 24;
 
     private static final NativeFunction OPTION =
             NativeFunction.libc("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
@@ -38,18 +38,18 @@ public final class NetworkChanges implements AutoCloseable {
     private final InterruptiblePoll poll;
     private final NeighbourChanges neighbours = new NeighbourChanges();
 
-    public NetworkChanges() {
-        this.socket = listening();
+    public NetworkChanges(int groups) {
+        this.socket = listening(groups);
         this.poll = new InterruptiblePoll(socket);
     }
 
-    private static Descriptor listening() {
+    private static Descriptor listening(int groups) {
         Descriptor socket = NetlinkSocket.open(NetlinkSocket.NETLINK_ROUTE);
         try (Arena arena = Arena.ofConfined()) {
             OPTION.callErrno(
                     socket.number(), Libc.SOL_SOCKET, SO_RCVBUF, arena.allocateFrom(JAVA_INT, RECEIVE_BYTES), 4);
             byte[] address = new NetlinkBody()
-                    .numbers(NetlinkSocket.AF_NETLINK, 0, GROUPS)
+                    .numbers(NetlinkSocket.AF_NETLINK, 0, groups)
                     .bytes(); // struct sockaddr_nl
             Libc.bind("listening for network changes", socket, address);
             return socket;

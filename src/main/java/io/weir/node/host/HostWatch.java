@@ -41,7 +41,8 @@ public final class HostWatch implements AutoCloseable {
     private final Engine engine;
     private final HostView host;
     private final Consumer<Set<Endpoint>> reported;
-    private final NetworkChanges changes = new NetworkChanges();
+    private final NetworkChanges changes = new NetworkChanges(NetworkChanges.ALL);
+    private final NetworkChanges addressChanges = new NetworkChanges(NetworkChanges.ADDRESSES);
     private final Scheduler scheduler = new Scheduler();
     private volatile Set<Endpoint> initialTargets = Set.of();
     private volatile Set<Endpoint> reportedTargets = Set.of();
@@ -67,6 +68,19 @@ public final class HostWatch implements AutoCloseable {
         }
         scheduler.every("network", Duration.ofMillis(BURST_MS), this::awaitNetworkChange);
         scheduler.every("targets", Duration.ofSeconds(TARGET_POLL_SECONDS), this::pollTargets);
+        return this;
+    }
+
+    /**
+     * Runs {@code task} as soon as an address is added or removed, without waiting for the end of a burst or for the
+     * engine. The kernel refuses connections to a new VIP until a {@code :local} listener knows that address.
+     */
+    public HostWatch onAddressChange(Runnable task) {
+        scheduler.every("addresses", Duration.ofNanos(1), () -> {
+            if (addressChanges.await()) {
+                task.run();
+            }
+        });
         return this;
     }
 
@@ -139,7 +153,9 @@ public final class HostWatch implements AutoCloseable {
     @Override
     public void close() {
         changes.close();
+        addressChanges.close();
         scheduler.close();
         changes.release();
+        addressChanges.release();
     }
 }

@@ -163,7 +163,7 @@ class AttachTest {
 
     @Test
     void waiting_for_network_changes_returns_on_a_new_ip_address_or_on_close() throws Exception {
-        NetworkChanges changes = inside(NetworkChanges::new);
+        NetworkChanges changes = inside(() -> new NetworkChanges(NetworkChanges.ALL));
         CompletableFuture<Boolean> told = CompletableFuture.supplyAsync(changes::await);
         namespaces.in("a", "ip address add 10.9.8.1/24 dev left");
         assertThat(told.get(10, TimeUnit.SECONDS)).isTrue();
@@ -179,7 +179,7 @@ class AttachTest {
 
     @Test
     void closing_the_network_change_listener_succeeds_after_its_descriptors_were_released() throws Exception {
-        NetworkChanges changes = inside(NetworkChanges::new);
+        NetworkChanges changes = inside(() -> new NetworkChanges(NetworkChanges.ALL));
         changes.release();
         changes.close();
         assertThat(changes.await()).isFalse();

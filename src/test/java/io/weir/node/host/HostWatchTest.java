@@ -23,6 +23,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -74,6 +76,31 @@ class HostWatchTest {
             namespaces.in("lb", "ip neighbour add 10.9.0.2 lladdr 02:00:00:00:00:01 dev front");
             await(() -> threads.size() > before);
             assertThat(threads).containsOnly("weir-engine");
+        }
+    }
+
+    @Test
+    void a_new_address_is_reported_while_the_engine_is_busy() throws Exception {
+        CompletableFuture<Void> isBusy = new CompletableFuture<>();
+        CompletableFuture<Void> mayContinue = new CompletableFuture<>();
+        dataplane.onNetworkChange = () -> {
+            isBusy.complete(null);
+            mayContinue.join();
+        };
+        Set<IpAddress> seen = ConcurrentHashMap.newKeySet();
+        try (HostWatch watch = watch()) {
+            NetworkNamespace.run(
+                    namespaces.path("lb"),
+                    () -> watch.onAddressChange(
+                            () -> seen.addAll(HostAddresses.read().all())));
+            namespaces.in("lb", "ip link set front mtu 1400");
+            await(isBusy::isDone);
+            for (String address : List.of("10.9.0.1", "fd00:9::1")) {
+                namespaces.in("lb", "ip address add " + address + " dev front");
+                await(() -> seen.contains(IpAddress.parse(address)));
+            }
+        } finally {
+            mayContinue.complete(null);
         }
     }
 
