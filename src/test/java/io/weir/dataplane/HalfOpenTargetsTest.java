@@ -27,8 +27,10 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests counting the flows of a target. A removed target's map index can be reused only when that count is zero. */
@@ -41,100 +43,89 @@ class HalfOpenTargetsTest {
             Path.of("/sys/fs/bpf/weirtest-ho-" + ProcessHandle.current().pid());
     private final Settings settings = Settings.DEFAULT.withPinPath(pins).withMaxConnections(1000);
 
+    private KernelDataplane dataplane;
+    private Map<String, BpfMap> maps = Map.of();
+
+    @BeforeEach
+    void openDataplane() {
+        dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of());
+        dataplane.apply(new Write.PutTarget(7, TARGET));
+        maps = MapSets.open(pins.resolve(AbiCheck.hash()));
+    }
+
     @AfterEach
     void cleanUp() {
-        Detach.everythingUnder(pins);
+        try (var _ = dataplane) {
+            maps.values().forEach(BpfMap::close);
+        } finally {
+            Detach.everythingUnder(pins);
+        }
     }
 
     @Test
     void half_open_flow_is_counted_for_its_target_and_proxy() {
-        try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
-            dataplane.apply(new Write.PutTarget(7, TARGET));
-            AdoptedFlows.put(
-                    pins.resolve(AbiCheck.hash()),
-                    List.of(halfOpen(40000, Protocol.UDP, FlowState.UDP_NEW, EarlierFlow.Translation.NONE)));
-            assertThat(dataplane.flowsOn(7)).isEqualTo(1);
-            assertThat(dataplane.flowsOn(8)).isZero();
-            assertThat(dataplane.flowsOn(3, 7)).isEqualTo(1);
-            assertThat(dataplane.flowsOn(4, 7)).isZero();
-            assertSlowWalksAreFarApart();
-        }
+        put(halfOpen(40000, Protocol.UDP, FlowState.UDP_NEW, EarlierFlow.Translation.NONE));
+
+        assertThat(dataplane.flowsOn(7)).isEqualTo(1);
+        assertThat(dataplane.flowsOn(8)).isZero();
+        assertThat(dataplane.flowsOn(3, 7)).isEqualTo(1);
+        assertThat(dataplane.flowsOn(4, 7)).isZero();
+        assertSlowWalksAreFarApart();
     }
 
     @Test
     void a_drain_does_not_wait_for_stray_packets_in_direct_server_return() {
-        try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
-            dataplane.apply(new Write.PutTarget(7, TARGET));
-            var dsr = new EarlierFlow.Translation(FlowAbi.MODE_DSR, FlowAbi.SOURCE_NONE, 0, 0, 0);
-            AdoptedFlows.put(
-                    pins.resolve(AbiCheck.hash()),
-                    List.of(
-                            halfOpen(40001, Protocol.TCP, FlowState.PICKED_UP, dsr),
-                            halfOpen(40002, Protocol.TCP, FlowState.PICKED_UP_FIN, dsr),
-                            halfOpen(40003, Protocol.TCP, FlowState.SYN_SENT, dsr),
-                            halfOpen(40004, Protocol.TCP, FlowState.PICKED_UP, EarlierFlow.Translation.NONE)));
+        var dsr = new EarlierFlow.Translation(FlowAbi.MODE_DSR, FlowAbi.SOURCE_NONE, 0, 0, 0);
+        put(
+                halfOpen(40001, Protocol.TCP, FlowState.PICKED_UP, dsr),
+                halfOpen(40002, Protocol.TCP, FlowState.PICKED_UP_FIN, dsr),
+                halfOpen(40003, Protocol.TCP, FlowState.SYN_SENT, dsr),
+                halfOpen(40004, Protocol.TCP, FlowState.PICKED_UP, EarlierFlow.Translation.NONE));
 
-            assertThat(dataplane.flowsOn(3, 7)).isEqualTo(2);
-            assertThat(dataplane.flowsOn(7))
-                    .as("the flows that use the target's index")
-                    .isEqualTo(4);
-        }
+        assertThat(dataplane.flowsOn(3, 7)).isEqualTo(2);
+        assertThat(dataplane.flowsOn(7))
+                .as("the flows that use the target's index")
+                .isEqualTo(4);
     }
 
     @Test
     void a_drain_waits_for_an_unacknowledged_proxy_header_for_only_30_seconds() {
-        try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
-            dataplane.apply(new Write.PutTarget(7, TARGET));
-            var header = new EarlierFlow.Translation(FlowAbi.MODE_PROXY_V2, FlowAbi.SOURCE_NONE, 0, 0, 0);
-            AdoptedFlows.put(
-                    pins.resolve(AbiCheck.hash()),
-                    List.of(
-                            halfOpen(40001, Protocol.TCP, FlowState.SYN_RECEIVED, header),
-                            halfOpen(40002, Protocol.TCP, FlowState.GUEST, header)));
+        var header = new EarlierFlow.Translation(FlowAbi.MODE_PROXY_V2, FlowAbi.SOURCE_NONE, 0, 0, 0);
+        put(
+                halfOpen(40001, Protocol.TCP, FlowState.SYN_RECEIVED, header),
+                halfOpen(40002, Protocol.TCP, FlowState.GUEST, header));
 
-            assertThat(countAfterIdleTime(Duration.ofSeconds(29))).isEqualTo(2);
-            assertThat(countAfterIdleTime(Duration.ofSeconds(31))).isEqualTo(1);
-        }
+        assertThat(countAfterIdleTime(Duration.ofSeconds(29))).isEqualTo(2);
+        assertThat(countAfterIdleTime(Duration.ofSeconds(31))).isEqualTo(1);
+    }
+
+    private void put(EarlierFlow... flows) {
+        AdoptedFlows.put(pins.resolve(AbiCheck.hash()), List.of(flows));
+    }
+
+    private HalfOpenTargets halfOpenTargets(LongSupplier jiffies, LongSupplier nanoseconds) {
+        return new HalfOpenTargets(
+                maps.get(MapShape.FLOWS), new Counters(maps::get), Jiffies.FASTEST, jiffies, nanoseconds);
     }
 
     /** Counts the half-open flows as if they had been idle for this time. */
     private long countAfterIdleTime(Duration idle) {
-        Map<String, BpfMap> maps = MapSets.open(pins.resolve(AbiCheck.hash()));
-        try {
-            long[] seen = {0};
-            FlowTable.walkRecords(maps.get(MapShape.FLOWS), stored -> {
-                seen[0] = stored.get(FlowAbi.Flow.SEEN);
-                return true;
-            });
-            return new HalfOpenTargets(
-                            maps.get(MapShape.FLOWS),
-                            new Counters(maps::get),
-                            Jiffies.FASTEST,
-                            () -> seen[0] + Jiffies.FASTEST.of(idle),
-                            System::nanoTime)
-                    .on(3, 7);
-        } finally {
-            maps.values().forEach(BpfMap::close);
-        }
+        long[] seen = {0};
+        FlowTable.walkRecords(maps.get(MapShape.FLOWS), stored -> {
+            seen[0] = stored.get(FlowAbi.Flow.SEEN);
+            return true;
+        });
+        long now = seen[0] + Jiffies.FASTEST.of(idle);
+        return halfOpenTargets(() -> now, System::nanoTime).on(3, 7);
     }
 
     private void assertSlowWalksAreFarApart() {
-        Map<String, BpfMap> maps = MapSets.open(pins.resolve(AbiCheck.hash()));
-        try {
-            // The fake clock returns these times in order. HalfOpenTargets reads the clock once in its constructor,
-            // once in each call of on(), and once after each scan of the flow table.
-            Iterator<Long> seconds = List.of(0L, 0L, 2L, 2L, 21L, 22L, 24L).iterator();
-            HalfOpenTargets slow = new HalfOpenTargets(
-                    maps.get(MapShape.FLOWS),
-                    new Counters(maps::get),
-                    Jiffies.FASTEST,
-                    () -> 0,
-                    () -> seconds.next() * 1_000_000_000L);
-            assertThat(LongStream.generate(() -> slow.on(4, 7)).limit(4)).containsExactly(0L, 0L, 1L, 0L);
-            assertThat(seconds).isExhausted();
-        } finally {
-            maps.values().forEach(BpfMap::close);
-        }
+        // The fake clock returns these times in order. HalfOpenTargets reads the clock once in its constructor,
+        // once in each call of on(), and once after each scan of the flow table.
+        Iterator<Long> seconds = List.of(0L, 0L, 2L, 2L, 21L, 22L, 24L).iterator();
+        HalfOpenTargets slow = halfOpenTargets(() -> 0, () -> seconds.next() * 1_000_000_000L);
+        assertThat(LongStream.generate(() -> slow.on(4, 7)).limit(4)).containsExactly(0L, 0L, 1L, 0L);
+        assertThat(seconds).isExhausted();
     }
 
     /** Returns a flow that has seen no reply yet and belongs to the proxy with number 3. */
