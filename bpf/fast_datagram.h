@@ -28,7 +28,7 @@ static __always_inline bool has_datagram_record(struct flow_entry *entry, const 
 
 /*
  * Returns the index of a datagram's target, or -1 if the slow path must decide. Sets *turn to the round robin counter
- * that chose the target. The packet is not hashed, because only fragments and persistent routes need the hash.
+ * that chose the target. Fragments and persistent routes need the packet's hash instead, and take the slow path.
  */
 static __always_inline int select_datagram_target(const struct packet *packet, const struct service *service,
 						  __u64 **turn)
@@ -119,7 +119,7 @@ static __always_inline int forward_datagram(hook_context *context, struct scratc
 		if ((service->flags & SERVICE_ACCESS && is_denied(&scratch->packet, (struct service *)service)) ||
 		    bypasses_listener(context, &scratch->packet, service))
 			return SLOW_PATH;
-		/* IPv6 addresses do not fit in the registers, and would take too much stack. */
+		/* IPv6 uses the copy, because its addresses would spill from the registers to the stack. */
 		return send_datagram(context, family == FAMILY_V4 ? &packet : &scratch->packet, &scratch->entry,
 				     service, settings);
 	}

@@ -13,8 +13,8 @@
 #include "output/obstacle.h"
 
 /*
- * Whether a stored record translates as a new record would. It may not after a reload, or after a change of the host's
- * address.
+ * Whether a stored record translates packets as a new record would. The two can differ after a reload, or after a
+ * change of the host's address.
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {

@@ -170,7 +170,7 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 /*
  * Whether an ICMP error may report this path MTU. to_target is true for an error sent to the target, and false for an
  * error sent to the client. See SHARED_MTU_MIN for why a full-NAT target is not sent small MTUs. With
- * MODE_CROSS_FAMILY, no MTU is harmful, because the IPv6 side never goes below its minimum MTU.
+ * MODE_CROSS_FAMILY, any MTU may be reported, because the IPv6 side never goes below its minimum MTU.
  */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {

@@ -19,7 +19,7 @@
 #define ICMPV6_PARAMETER_PROBLEM 4
 #define ICMPV6_UNKNOWN_NEXT_HEADER 1
 #define NO_FIELD -1
-/* How much of the quoted transport header and data is kept. The error then has the maximum size for IPv4. */
+/* How much of the quoted transport header and data is kept: as much as fits in an ICMP error for IPv4. */
 #define QUOTED_MAX_BYTES (ICMP_ERROR_MAX_BYTES - 2 * sizeof(struct iphdr) - sizeof(struct icmp_header))
 
 /* Maps the pointer of a "parameter problem" from an IPv4 header field to its IPv6 counterpart (RFC 7915 figure 3). */
@@ -164,7 +164,7 @@ __noinline int quoted_transport_rewrite(hook_context *context, struct scratch *s
 __noinline int icmp_build(hook_context *context, struct scratch *scratch, struct icmp_header *icmp, __u32 payload)
 {
 	struct answer *answer = answer_find();
-	struct packet quoted = {}; /* the packet that the error is about, as the error's recipient has sent it */
+	struct packet quoted = {}; /* the packet that the error is about, as the error's recipient sent it */
 	__u32 header, bytes, protocol;
 	__u8 *body;
 

@@ -58,12 +58,12 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_SIZE] = (min_u32(mtu, ANSWER_LENGTHS) - header) & -FRAGMENT_UNIT;
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
-	/* Generic XDP sees the injected packet too, but not its mark. XDP leaves every fragment to TC. */
+	/* Generic XDP sees the injected packet, but not its mark. Flag it as a fragment, which XDP leaves to TC. */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;
 		ip->check = checksum_apply(ip->check, IPV4_MORE_FRAGMENTS);
 	}
-	/* If another TC program erases the mark, the packet comes here again. The TTL ends that loop. */
+	/* If another TC program erases the mark, the packet comes here again. Lower the TTL to end that loop. */
 	ip->ttl--;
 	ip->check = checksum_apply(ip->check, TTL_DELTA);
 	return true;

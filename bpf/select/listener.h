@@ -108,8 +108,8 @@ static __always_inline const struct service *listener_at(const __be32 *address, 
 
 /*
  * Whether a packet is addressed to this host. A client on this host can use a new VIP before user space has stored it
- * in own_addresses, and the kernel would refuse that client. So a packet on lo counts too. Of 127.0.0.0/8, only the
- * configured addresses count, because targets may use the others.
+ * in own_addresses. So that the kernel does not refuse that client, a packet on lo needs no entry in own_addresses. A
+ * loopback address always needs an entry, because targets may listen on the other loopback addresses.
  *
  * This function is not inlined, so that its lookup key does not use the caller's stack space.
  */

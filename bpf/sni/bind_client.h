@@ -282,8 +282,8 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 }
 
 /*
- * Makes the entry's half-open flow time out now, so that a drain does not wait for it. Each retransmission has restarted
- * its timeout. The flow is not removed here, because the expiry timer reports the failure.
+ * Makes the entry's half-open flow time out now. Each retransmission has restarted the flow's timeout, so a drain would
+ * otherwise wait for it. The flow is not removed here, because the expiry timer must find it to report the failure.
  */
 static __always_inline void time_out_handshake(struct flow_entry *entry, const struct settings *settings)
 {

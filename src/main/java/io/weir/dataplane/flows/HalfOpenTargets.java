@@ -96,7 +96,7 @@ public final class HalfOpenTargets {
     /**
      * Whether a record expects no more packets, although its timeout has not passed. A {@code :per-datagram} record
      * stays for the UDP timeout, but a drained target gets no more datagrams. A flow whose PROXY header was never
-     * acknowledged stays for hours, also on a node that lost its VIP during that handshake.
+     * acknowledged stays for hours, even if the node lost its VIP during the handshake and sees no more of the flow.
      */
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);

@@ -28,7 +28,7 @@ public final class NetworkChanges implements AutoCloseable {
     /** The netlink multicast groups RTMGRP_IPV4_IFADDR and IPV6_IFADDR. */
     public static final int ADDRESSES = 0x10 | 0x100;
 
-    /** Adds RTMGRP_LINK, NEIGH, IPV4_ROUTE, IPV6_ROUTE, and the two NETCONF groups for the forwarding setting. */
+    /** ADDRESSES, RTMGRP_LINK, NEIGH, IPV4_ROUTE, IPV6_ROUTE, and the two NETCONF groups for forwarding changes. */
     public static final int ALL = ADDRESSES | 0x1 | 0x4 | 0x40 | 0x400 | 1 << 23 | 1 << 24;
 
     private static final NativeFunction OPTION =

@@ -72,8 +72,8 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Runs {@code task} as soon as an address is added or removed, without waiting for the end of a burst or for the
-     * engine. The kernel refuses connections to a new VIP until a {@code :local} listener knows that address.
+     * Runs {@code task} as soon as an address is added or removed, without waiting for further changes or for the
+     * engine. Until the data path knows a new VIP, a {@code :local} listener misses its connections.
      */
     public HostWatch onAddressChange(Runnable task) {
         scheduler.every("addresses", Duration.ofNanos(1), () -> {
