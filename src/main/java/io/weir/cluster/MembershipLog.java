@@ -40,7 +40,6 @@ final class MembershipLog {
         }
     }
 
-    /** Logs one warning for each peer whose version lacks forward secrecy. */
     void withoutForwardSecrecy(Set<NodeId> peers) {
         for (NodeId peer : peers) {
             if (old.add(peer)) {

@@ -339,7 +339,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
 
     /** Opens the stream of flow events. Only one stream may be open, and it must be closed before this object. */
     public EventSource events() {
-        return KernelErrors.translate(() -> new FlowEvents(objects.map(MapShape.EVENTS), loaded.jiffies(), counters));
+        return KernelErrors.translate(() -> new FlowEvents(objects.map(MapShape.EVENTS), loaded.jiffies()));
     }
 
     /** Opens the stream of failed connections, for one reader. The stream must be closed before this object. */

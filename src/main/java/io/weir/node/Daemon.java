@@ -106,7 +106,8 @@ public final class Daemon implements Configurations, AutoCloseable {
                 .addSingle(Outage.Kind.CONFIG_UNSAVED, reload.unsaved()::warning)
                 .afterPoll(outages -> recordConfigProblems(outages, problems));
         requests.start();
-        Thread.ofVirtual().name("weir-obstacles").start(this::logHostObstacles);
+        Runnable logObstacles = () -> HostObstacles.atStart(node.status()).forEach(LOG::warn);
+        Thread.ofVirtual().name("weir-obstacles").start(logObstacles);
         watch.ifPresent(ConfigWatch::start);
         source.filter(_ -> request.watch()).ifPresent(this::reloadIfChanged);
     }
@@ -144,10 +145,6 @@ public final class Daemon implements Configurations, AutoCloseable {
         saveClientLists();
         node.outages().poll();
         systemd.ifPresent(SystemdNotifier::refresh);
-    }
-
-    private void logHostObstacles() {
-        HostObstacles.atStart(node.status()).forEach(LOG::warn);
     }
 
     private void fileChanged() {

@@ -139,7 +139,7 @@ public sealed interface Circuit {
         boolean rateCounts = total.concluded() >= breaker.minRequests();
         boolean tooMany = total.errors() >= breaker.errorThreshold()
                 && (!rateCounts || total.errorRate() >= breaker.errorRateThreshold());
-        // The error rate also rises when old successes leave the window. By then the target may have recovered.
+        // Open only on a new error: the rate also rises when old successes expire, even if the target has recovered.
         if (!tooMany || sample.errors() == 0) {
             return Transition.stayed(new Closed(window));
         }
@@ -153,7 +153,7 @@ public sealed interface Circuit {
             String why = Plural.of(trial.seen().errors(), "error") + " on trial";
             return Transition.to(new Open(now, false, usual, why), why);
         }
-        if (isDue(settledAt(trial), now)) {
+        if (isDue(plus(trial.passedAt(), SETTLE_MS), now)) {
             return Transition.to(CLOSED, "its trial connections succeeded");
         }
         if (trial.passedAt().isEmpty() && isDue(verdictAt(trial, breaker), now)) {
@@ -168,10 +168,6 @@ public sealed interface Circuit {
 
     private static boolean isDue(OptionalLong at, long now) {
         return at.isPresent() && now >= at.getAsLong();
-    }
-
-    private static OptionalLong settledAt(Trial trial) {
-        return plus(trial.passedAt(), SETTLE_MS);
     }
 
     private static OptionalLong verdictAt(Trial trial, CircuitBreaker breaker) {

@@ -50,7 +50,8 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
      * so that trial connections arrive even if traffic is low. It is 0 once enough trial connections have started.
      */
     double share(long stepMs, long now) {
-        return filledAt.isPresent() ? 0 : Math.min(1, firstShare * (1L << doublings(stepMs, now)));
+        long doublings = Math.min(30, Math.max(0, now - since) / stepMs);
+        return filledAt.isPresent() ? 0 : Math.min(1, firstShare * (1L << doublings));
     }
 
     /** The time at which the target reaches its full weight, given that the weight doubles at each step. */
@@ -60,9 +61,5 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
             needed++;
         }
         return since + needed * stepMs;
-    }
-
-    private long doublings(long stepMs, long now) {
-        return Math.min(30, Math.max(0, now - since) / stepMs);
     }
 }

@@ -73,7 +73,6 @@ final class HostsFile {
         }
     }
 
-    /** Returns the line's address if the line lists the name. */
     private static Optional<IpAddress> address(String line, String name) {
         String[] words = line.split("#", 2)[0].strip().split("\\s+");
         if (Stream.of(words).skip(1).noneMatch(word -> key(word).equals(name))) {

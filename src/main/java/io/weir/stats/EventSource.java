@@ -8,9 +8,6 @@ public interface EventSource extends AutoCloseable {
     /** Passes up to {@code limit} waiting events to the consumer, and returns their number. Does not block. */
     int read(Consumer<RawEvent> consumer, int limit);
 
-    /** The number of events that were lost because the buffer was full. Never decreases. */
-    long lost();
-
     /** Stops reading. Unread events stay for the next reader. */
     @Override
     void close();

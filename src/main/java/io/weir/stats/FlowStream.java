@@ -92,11 +92,6 @@ public final class FlowStream implements AutoCloseable {
         return probes.subscribe(capacity);
     }
 
-    /** The number of events that were lost because the buffer was full, since the data path was loaded. */
-    public long lost() {
-        return source.lost();
-    }
-
     private void poll() {
         while (!closed) {
             try {

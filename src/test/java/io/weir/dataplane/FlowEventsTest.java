@@ -63,7 +63,7 @@ class FlowEventsTest {
             List<RawEvent> events = new ArrayList<>();
             try (EventSource source = dataplane.events()) {
                 assertThat(source.read(events::add, FLOWS)).isBetween(1, FLOWS - 1);
-                assertThat(source.lost()).isEqualTo(FLOWS - events.size());
+                assertThat(dataplane.counters().eventsLost()).isEqualTo(FLOWS - events.size());
                 assertThat(source.read(events::add, FLOWS)).isZero();
             }
             assertThat(events).allSatisfy(event -> {

@@ -131,7 +131,6 @@ class TrafficTest {
             assertThat(closed.ending()).isEqualTo(Ending.FIN);
             assertThat(closed.totals().bytesToClient()).isPositive();
             assertThat(closed.time()).isBetween(opened.time(), Instant.now());
-            assertThat(stream.lost()).isZero();
             assertThat(dataplane.counters().eventsLost()).isZero();
         }
     }

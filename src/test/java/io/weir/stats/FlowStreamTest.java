@@ -46,11 +46,6 @@ class FlowStreamTest {
         }
 
         @Override
-        public long lost() {
-            return 17;
-        }
-
-        @Override
         public void close() {
             closed.incrementAndGet();
         }
@@ -66,7 +61,6 @@ class FlowStreamTest {
             assertThat(event.connection()).isEqualTo(Events.connection(4711));
             assertThat(event.time())
                     .isBetween(before.minusSeconds(11), Instant.now().minusSeconds(9));
-            assertThat(stream.lost()).isEqualTo(17);
         }
         assertThat(closed).hasValue(1);
     }

@@ -15,7 +15,6 @@ final class Fields {
     private final List<Detail> errors = new ArrayList<>();
     private final List<String> known = new ArrayList<>();
 
-    /** @throws HttpError if the body is not an object */
     Fields(Object body) {
         if (!(body instanceof Map<?, ?> map)) {
             throw HttpError.invalid("", "the body must be an object such as {\"key\": \"value\"}");

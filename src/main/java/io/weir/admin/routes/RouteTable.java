@@ -57,7 +57,6 @@ public record RouteTable(List<Route> routes) {
                 () -> ConfigCodec.checked(() -> route.handler().answer(request))));
     }
 
-    /** Finds the route of a request. HEAD finds the GET route. */
     public Optional<Route> find(String method, String path) {
         String wanted = method.equals("HEAD") ? "GET" : method;
         return at(path).filter(route -> route.method().name().equals(wanted)).findFirst();

@@ -84,7 +84,6 @@ final class RequestFilter {
         return rights;
     }
 
-    /** Whether the filter authorized the request for this route. */
     static boolean hasAdmitted(Context context, Route route) {
         return route.equals(context.attribute(ADMITTED));
     }

@@ -117,7 +117,6 @@ public final class ApiJson {
                         + refused.getLocation().getColumnNr() + ")";
     }
 
-    /** Reads the value that starts at the current token. */
     private static Object plain(JsonParser parser) throws IOException {
         return switch (parser.currentToken()) {
             case START_OBJECT -> {

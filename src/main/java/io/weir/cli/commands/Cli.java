@@ -123,7 +123,6 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
         return commands;
     }
 
-    /** The command list of {@code weir --help}. */
     private static String commandList(Help help) {
         StringBuilder list = new StringBuilder();
         Map<String, Help> commands = help.subcommands();

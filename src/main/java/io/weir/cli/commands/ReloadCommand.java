@@ -94,7 +94,6 @@ final class ReloadCommand extends PrintingCommand {
         return services().pinned(pinPath).reload();
     }
 
-    /** Returns the changes from the node's running configuration to the wanted one. */
     static List<Change> difference(NodeClient client, Desired wanted) {
         Map<?, ?> running = CliJson.map(client.get("config"));
         return Failures.ofConfig(() -> RunningConfig.fromAdminApi(running).changesTo(wanted));

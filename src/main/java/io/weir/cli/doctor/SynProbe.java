@@ -27,13 +27,8 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
     private static final int ROUNDS = 3;
     private static final Duration ROUND = Duration.ofMillis(500);
 
-    /** The offset of the acknowledgement number from the start of the IP header. */
     private static int acknowledgementOffset(Family family) {
         return TcpSegment.ipHeaderBytes(family) + 8;
-    }
-
-    private byte[] syn(int sequence) {
-        return packet(TcpSegment.SYN, sequence);
     }
 
     /** Builds an RST that aborts the probe's handshake, so that the backend does not retransmit its SYN-ACK. */
@@ -83,7 +78,7 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
             try (PacketTap tap = new PacketTap(acknowledgementOffset(family), sequence + 1)) {
                 for (int round = 0; round < ROUNDS; round++) {
                     Map<SynProbe, String> sent = Map.copyOf(awaited);
-                    sent.forEach((probe, via) -> send(probe.syn(sequence), probe.backend(), via));
+                    sent.forEach((probe, via) -> send(probe.packet(TcpSegment.SYN, sequence), probe.backend(), via));
                     listen(tap, awaited, arrivals);
                     sent.forEach((probe, via) -> send(probe.reset(sequence), probe.backend(), via));
                 }

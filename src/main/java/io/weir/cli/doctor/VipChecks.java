@@ -291,7 +291,6 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                                         .stream()));
     }
 
-    /** Maps each VIP to the first proxy that uses it. */
     private Map<IpAddress, Proxy> vips() {
         Map<IpAddress, Proxy> vips = new LinkedHashMap<>();
         desired.proxies().forEach(proxy -> proxy.listen().address().ifPresent(vip -> vips.putIfAbsent(vip, proxy)));

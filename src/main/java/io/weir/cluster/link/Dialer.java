@@ -11,6 +11,7 @@ import java.net.StandardSocketOptions;
 import java.net.UnknownHostException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -42,7 +43,7 @@ record Dialer(IpAddress bind, LinkContext context) {
             }
             channel.socket().connect(remote, HANDSHAKE_TIMEOUT_MILLIS);
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-            Session session = context.handshake()
+            Session session = context.handshake(List.of())
                     .call(
                             kind,
                             peer -> context.requireCalled(callee, peer),

@@ -57,10 +57,6 @@ record LinkContext(
         }
     }
 
-    Handshake handshake() {
-        return handshake(List.of());
-    }
-
     /** @param tokens invitation keys that a caller may use in addition to the cluster's keys */
     Handshake handshake(List<ClusterKey> tokens) {
         LinkSecurity now = security.get();

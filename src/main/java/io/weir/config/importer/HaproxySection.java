@@ -228,7 +228,6 @@ final class HaproxySection {
         }
     }
 
-    /** The pool for a connection that uses this section as its backend; empty if the connection is refused. */
     private Optional<Pool> poolOf(Connection connection) {
         return isDisabled || rules.refuses(connection)
                 ? Optional.empty()

@@ -153,7 +153,6 @@ public final class Exposures {
         });
     }
 
-    /** Warns if other users can replace the file. */
     private void warnIfReplaceable(String path, Path file) {
         access.apply(file)
                 .changeable()

@@ -15,7 +15,6 @@ public final class AddressText {
         return IpAddress.tryParse(text).isPresent();
     }
 
-    /** Whether the text is a host name, and not a mistyped address. */
     static boolean isName(String text) {
         try {
             return HostName.parse(text).matches(".*[A-Za-z].*") && !isMistyped(text);

@@ -151,7 +151,6 @@ public interface Kind<T> extends Reader<T> {
                 () -> JsonSchema.type("string", "pattern", "^" + expression + "$"));
     }
 
-    /** Accepts a keyword that names one of the constants of an enum. */
     static <E extends Enum<E>> Kind<E> oneOf(Class<E> type) {
         Map<String, E> words = new LinkedHashMap<>(); // error messages list the keywords in this order
         EnumSet.allOf(type).forEach(constant -> words.put(Keyword.nameOf(constant), constant));

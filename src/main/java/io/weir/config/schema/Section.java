@@ -58,7 +58,6 @@ public final class Section {
         }
     }
 
-    /** The value of a key; empty if it is missing or nil. */
     private Optional<Value> written(String key) {
         return Optional.ofNullable(entries.get(key)).filter(value -> !(value.edn() instanceof Edn.Nil));
     }

@@ -45,7 +45,6 @@ public interface Network {
                 .map(Held::address);
     }
 
-    /** An address of this host, with its interface and its subnet. */
     record Held(String interfaceName, IpAddress address, Cidr network) {
 
         /** Whether the subnet has room for other hosts, that is, whether it is larger than a /32 or /128. */

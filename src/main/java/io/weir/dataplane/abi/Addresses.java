@@ -20,7 +20,6 @@ public final class Addresses {
         }
     }
 
-    /** Writes an address, and its family into a second field. */
     public static void write(MemorySegment struct, Field field, Field family, IpAddress address) {
         write(struct, field, address);
         family.set(struct, number(address.family()));

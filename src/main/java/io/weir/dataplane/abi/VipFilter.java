@@ -55,11 +55,6 @@ public final class VipFilter {
         return Arrays.stream(words).allMatch(word -> word == 0);
     }
 
-    boolean excludes(IpAddress address) {
-        int bit = sum(address);
-        return (words[bit / Integer.SIZE] >>> bit % Integer.SIZE & 1) != 0;
-    }
-
     private static int sum(IpAddress address) {
         int sum = 0;
         for (byte part : address.bytes()) {

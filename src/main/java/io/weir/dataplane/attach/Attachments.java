@@ -304,7 +304,6 @@ public final class Attachments {
         owned.release(name);
     }
 
-    /** @throws DataplaneException if no interface has this name, or the interface has a different index */
     private static NetworkLink link(HostLinks host, String name, int index) {
         NetworkLink link = host.named(name)
                 .orElseThrow(() -> new DataplaneException(

@@ -7,8 +7,6 @@ import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.abi.NodeAbi.Event;
 import io.weir.dataplane.abi.StoredFlow;
 import io.weir.dataplane.abi.Tunnel;
-import io.weir.dataplane.host.KernelErrors;
-import io.weir.dataplane.maps.Counters;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.RingBuffer;
 import io.weir.model.Flow;
@@ -31,22 +29,15 @@ public final class FlowEvents implements EventSource {
 
     private final RingBuffer ring;
     private final Jiffies jiffies;
-    private final Counters counters;
 
-    public FlowEvents(BpfMap events, Jiffies jiffies, Counters counters) {
+    public FlowEvents(BpfMap events, Jiffies jiffies) {
         this.ring = new RingBuffer(events);
         this.jiffies = jiffies;
-        this.counters = counters;
     }
 
     @Override
     public int read(Consumer<RawEvent> consumer, int limit) {
         return ring.consume(record -> consumer.accept(event(record)), limit);
-    }
-
-    @Override
-    public long lost() {
-        return KernelErrors.translate(counters::eventsLost);
     }
 
     private RawEvent event(MemorySegment record) {

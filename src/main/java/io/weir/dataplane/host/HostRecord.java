@@ -84,8 +84,8 @@ public final class HostRecord {
             case NAMESPACE -> entry.subject().matches("[0-9]{1,20}");
             case Sysctls.KIND -> Sysctls.isPossible(entry);
             case OwnedInterfaces.KIND ->
-                isInterface(entry.subject()) && entry.before().matches("[0-9]{1,9}");
-            case CLSACT -> isInterface(entry.subject());
+                entry.subject().matches(INTERFACE) && entry.before().matches("[0-9]{1,9}");
+            case CLSACT -> entry.subject().matches(INTERFACE);
             case DelayInterfaces.KIND -> DelayInterfaces.isPossible(this, entry);
             default -> true; // another version wrote this entry type, and this version ignores it
         };
@@ -93,10 +93,6 @@ public final class HostRecord {
             LOG.warn("{}: ignoring the invalid '{}' entry for '{}'", file.path(), entry.kind(), entry.subject());
         }
         return isPossible;
-    }
-
-    private static boolean isInterface(String name) {
-        return name.matches(INTERFACE);
     }
 
     Path pinPath() {

@@ -95,18 +95,14 @@ public final class Counters implements DataPathCounts {
     }
 
     public TargetCounts target(int index) {
-        return targetCounts(Set.of(index)).values().iterator().next();
+        return targetCounts(Set.of(index), (_, _) -> {}).values().iterator().next();
     }
 
     @Override
     public Map<Integer, Traffic> targets(Set<Integer> indices) {
         Map<Integer, Traffic> traffic = new HashMap<>();
-        targetCounts(indices).forEach((index, counts) -> traffic.put(index, counts.traffic()));
+        targetCounts(indices, (_, _) -> {}).forEach((index, counts) -> traffic.put(index, counts.traffic()));
         return traffic;
-    }
-
-    public Map<Integer, TargetCounts> targetCounts(Set<Integer> indices) {
-        return targetCounts(indices, (_, _) -> {});
     }
 
     /** @param eachCpu receives each target's index with its counters on each CPU */

@@ -19,7 +19,7 @@ final class PortTable implements AutoCloseable {
 
     void put(int port, int bits) {
         int word = port / ServiceAbi.PORTS_IN_WORD;
-        int shift = shift(port);
+        int shift = ServiceAbi.PORT_BITS * (port % ServiceAbi.PORTS_IN_WORD);
         words.writeLong(word, 0, words.readLong(word, 0) & ~(BITS << shift) | (bits & BITS) << shift);
     }
 
@@ -35,10 +35,6 @@ final class PortTable implements AutoCloseable {
             }
         }
         return found;
-    }
-
-    private static int shift(int port) {
-        return ServiceAbi.PORT_BITS * (port % ServiceAbi.PORTS_IN_WORD);
     }
 
     @Override

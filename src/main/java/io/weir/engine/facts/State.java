@@ -79,7 +79,6 @@ public record State(
         return desired.isPresent() && links().isPresent();
     }
 
-    /** @throws RefusedException if no configuration has been applied yet */
     Desired requireDesired() {
         return desired.orElseThrow(() ->
                 new RefusedException(RefusedException.Reason.NOT_CONFIGURED, "no configuration has been applied yet"));
@@ -206,7 +205,6 @@ public record State(
         return desired.proxies().stream().anyMatch(proxy -> proxy.isChecked(desired.settings()));
     }
 
-    /** Returns the names of the proxies that have health checks. */
     private static Set<String> checked(Desired desired) {
         return desired.proxies().stream()
                 .filter(proxy -> proxy.isChecked(desired.settings()))

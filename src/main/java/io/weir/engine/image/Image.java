@@ -76,7 +76,7 @@ public record Image(
         }
 
         public int[] toArray() {
-            return PackedIndices.copyOf(targets).toArrayOfInts();
+            return PackedIndices.copyOf(targets).values.clone();
         }
     }
 
@@ -204,10 +204,6 @@ public record Image(
                     ? packed
                     : new PackedIndices(
                             values.stream().mapToInt(Integer::intValue).toArray());
-        }
-
-        int[] toArrayOfInts() {
-            return values.clone();
         }
 
         @Override

@@ -76,7 +76,6 @@ public record ServiceOptions(
             return 1 << ordinal();
         }
 
-        /** Returns the bits of all these flags. */
         public static int bits(Set<Flag> flags) {
             return flags.stream().mapToInt(Flag::bit).sum();
         }

@@ -133,13 +133,11 @@ public final class Engine implements AutoCloseable {
 
     private void run() throws InterruptedException {
         while (!closed) {
-            mailbox.await(pause(clock.getAsLong()), reconciliation.isReady());
+            long now = clock.getAsLong();
+            long pause = Math.clamp(Math.max(reconciliation.nextAt(), now) - now, 1, MAX_WAIT_MS);
+            mailbox.await(pause, reconciliation.isReady());
             runOnce(clock.getAsLong());
         }
-    }
-
-    private long pause(long now) {
-        return Math.clamp(Math.max(reconciliation.nextAt(), now) - now, 1, MAX_WAIT_MS);
     }
 
     /**

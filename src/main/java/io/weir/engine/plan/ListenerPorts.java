@@ -119,7 +119,7 @@ final class ListenerPorts {
         int[] bits = new int[PORTS + 1];
         image.ports().forEach((port, of) -> bits[port] = (of & PortBits.LISTENER) == 0 ? 0 : of);
         for (int first = 1; first < PORTS; first++) {
-            boolean ranged = isRanged(image.parameters().ranges(), first);
+            boolean ranged = (image.parameters().ranges() >>> first / PORTS_IN_BIT & 1) != 0;
             int last = first;
             while (ranged && bits[first] != 0 && bits[last + 1] == bits[first]) {
                 last++;
@@ -131,10 +131,6 @@ final class ListenerPorts {
             first = last;
         }
         return SharedMap.copyOf(found);
-    }
-
-    private static boolean isRanged(long ranges, int port) {
-        return (ranges >>> port / PORTS_IN_BIT & 1) != 0;
     }
 
     /** Computes a mask with one bit for each block of 1,024 ports that overlaps a listener's port range. */

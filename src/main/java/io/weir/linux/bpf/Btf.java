@@ -107,7 +107,6 @@ public final class Btf {
         return type.kind() == BtfType.STRUCT ? Optional.of(describe(type)) : Optional.empty();
     }
 
-    /** Names and values of an enum, in order. */
     public Optional<Map<String, Long>> enumeration(String name) {
         return Optional.ofNullable(named.get(name)).filter(BtfType::isEnum).map(type -> {
             Map<String, Long> values = new LinkedHashMap<>();

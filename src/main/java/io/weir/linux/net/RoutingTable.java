@@ -76,7 +76,6 @@ public final class RoutingTable implements AutoCloseable {
         return routes(address, 0, RTN_LOCAL).findAny().isPresent();
     }
 
-    /** Looks up the route to an address, and returns its attributes if it has the given type. */
     private Stream<NetlinkMessage.Attributes> routes(byte[] address, int interfaceIndex, byte type) {
         int prefixLength = 8 * address.length;
         NetlinkBody body = new NetlinkBody()

@@ -175,7 +175,6 @@ final class NameLookups implements AutoCloseable {
         return remembered;
     }
 
-    /** Returns the known addresses of a name, or resolves the name if none are known. */
     List<IpAddress> resolve(String host) {
         return watch.status(host)
                 .map(NameStatus::addresses)

@@ -64,7 +64,6 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
                 .toList();
     }
 
-    /** Returns the names of the Ethernet interfaces by index, excluding dummy interfaces. */
     static Map<Integer, String> ethernetLinks() {
         return NetworkLink.all().stream()
                 .filter(link -> link.hardwareType() == NetworkInterfaces.ARPHRD_ETHER && !link.isKind("dummy"))
@@ -75,7 +74,6 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
         return address.isLoopback() || all.contains(address);
     }
 
-    /** The address families of the targets that are on other hosts. */
     public Set<IpAddress.Family> remoteFamilies(Collection<Endpoint> targets) {
         return targets.stream()
                 .map(Endpoint::address)

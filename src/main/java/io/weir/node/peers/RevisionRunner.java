@@ -90,7 +90,6 @@ final class RevisionRunner implements Runner {
         return desired.proxies().stream().flatMap(Proxy::requiredHosts).collect(Collectors.toCollection(HashSet::new));
     }
 
-    /** @throws RefusedException if the revision exceeds {@link Revision#MAX_BYTES} */
     static void requireSendable(Revision revision) {
         if (revision.stored().getBytes(StandardCharsets.UTF_8).length > Revision.MAX_BYTES) {
             throw new RefusedException(

@@ -97,11 +97,6 @@ class ConnectionsTest {
         }
 
         @Override
-        public long lost() {
-            return 5;
-        }
-
-        @Override
         public void close() {}
     };
 
