@@ -106,8 +106,7 @@ public final class Daemon implements Configurations, AutoCloseable {
                 .addSingle(Outage.Kind.CONFIG_UNSAVED, reload.unsaved()::warning)
                 .afterPoll(outages -> recordConfigProblems(outages, problems));
         requests.start();
-        Runnable logObstacles = () -> HostObstacles.atStart(node.status()).forEach(LOG::warn);
-        Thread.ofVirtual().name("weir-obstacles").start(logObstacles);
+        Thread.ofVirtual().name("weir-obstacles").start(this::logHostObstacles);
         watch.ifPresent(ConfigWatch::start);
         source.filter(_ -> request.watch()).ifPresent(this::reloadIfChanged);
     }
@@ -145,6 +144,10 @@ public final class Daemon implements Configurations, AutoCloseable {
         saveClientLists();
         node.outages().poll();
         systemd.ifPresent(SystemdNotifier::refresh);
+    }
+
+    private void logHostObstacles() {
+        HostObstacles.atStart(node.status()).forEach(LOG::warn);
     }
 
     private void fileChanged() {
