@@ -51,6 +51,25 @@ static __always_inline __u32 frame_copy(hook_context *context, __u8 *copy)
 }
 
 /*
+ * Copies the record of a deleted flow to scratch->entry, if the packet is one that deleted.h turns into RSTs. Unlike
+ * find_deleted(), this function does not change the flow.
+ */
+static __always_inline bool trace_peek_deleted(struct scratch *scratch, enum direction direction)
+{
+	const struct flow *flow;
+	int id;
+
+	if (is_udp(&scratch->packet) || is_syn(&scratch->packet))
+		return false;
+	id = flow_find(&scratch->entry, direction, REPLACED);
+	flow = id < 0 ? NULL : flow_at(id);
+	if (!flow || !was_deleted(flow, flow_word(flow)))
+		return false;
+	scratch->entry.id = id;
+	return record_copy(&scratch->entry, direction, REPLACED, false);
+}
+
+/*
  * Fills in the trace's endpoints from the flow whose key is in scratch->entry. Returns false if there is no such flow.
  */
 __noinline bool trace_find_flow(struct scratch *scratch, enum direction direction)
@@ -59,7 +78,7 @@ __noinline bool trace_find_flow(struct scratch *scratch, enum direction directio
 
 	if (!scratch || !tracing ||
 	    !(record_peek(&scratch->entry, direction, CONFIRMED) ||
-	      record_peek(&scratch->entry, direction, HALF_OPEN | SHADOWED)))
+	      record_peek(&scratch->entry, direction, HALF_OPEN | SHADOWED) || trace_peek_deleted(scratch, direction)))
 		return false;
 	ends_from_entry(&tracing->trace.ends, &scratch->entry, flow_proxy(&scratch->entry.flow));
 	tracing->trace.direction = direction;

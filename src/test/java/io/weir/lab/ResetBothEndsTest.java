@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -115,9 +116,41 @@ class ResetBothEndsTest {
         Await.until("the server has closed its ends", () -> server.established() == 0);
     }
 
+    /** The node resets a connection when an end answers its probe. The other end's answer is dropped here. */
+    @ParameterizedTest
+    @CsvSource({"generic, client", "tc, server"})
+    @Order(2)
+    void a_trace_of_a_target_shows_both_resets_of_an_idle_connection(String xdpMode, String answering)
+            throws IOException {
+        configure(PROXIES, xdpMode);
+        boolean isClient = answering.equals("client");
+        Host silent = isClient ? server : client;
+        Program trace = weir.trace("--target", "192.0.2.21:8001");
+        Conversation idle = lab.closes(Conversation.tcp(client, "192.0.2.80", 8001));
+        String source = "192.0.2.80:" + idle.seen().client().getPort();
+        String request = " > 192.0.2.80:8001 ";
+        String reply = "192.0.2.21:8001 > " + source;
+        try {
+            silent.run("nft 'add table inet mute; add chain inet mute out { type filter hook output priority 0; };"
+                    + " add rule inet mute out meta l4proto tcp drop'");
+            configure(RESETTING_IDLE, xdpMode);
+
+            String toClient = "=> 192.0.2.80:8001 > 192.0.2.254:";
+            String toServer = "=> " + source + " > 192.0.2.21:8001";
+            assertThat(trace.await(line -> line.endsWith("(ended)")))
+                    .containsSubsequence(" full ", isClient ? request : reply, isClient ? toClient : toServer, "[R]");
+            assertThat(trace.await(line -> line.contains("[R") && line.endsWith(" forwarded")))
+                    .containsSubsequence(" full ", isClient ? request : reply, isClient ? toServer : toClient);
+            Await.until("both ends are reset", () -> client.established() + server.established() == 0);
+        } finally {
+            silent.run("nft delete table inet mute");
+            trace.stop();
+        }
+    }
+
     /** Runs last, because it disconnects the client. */
     @Test
-    @Order(2)
+    @Order(3)
     void a_reset_closes_both_ends_of_an_idle_connection_or_the_server_end_if_the_client_is_gone() throws IOException {
         configure(PROXIES, "auto");
         Console console = new Console(balancer);
