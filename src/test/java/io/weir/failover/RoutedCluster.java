@@ -227,6 +227,16 @@ public final class RoutedCluster implements AutoCloseable {
                         .collect(Collectors.joining(" ")));
     }
 
+    /** Starts {@code weir trace} on a node, and waits until it shows packets. */
+    public BackgroundProcess trace(Place place) {
+        BackgroundProcess trace = BackgroundProcess.start(
+                rack.path(place.role()),
+                words(place, "trace", "-c", configuration(place).toString()));
+        others.add(trace);
+        trace.await(line -> line.contains("tracing"));
+        return trace;
+    }
+
     /** Starts the node, and its BIRD if that is not running yet. */
     public void start(Place place) {
         birds.computeIfAbsent(place, _ -> bird(place.role(), home(place.role()).resolve("bird/bird.conf")));

@@ -18,6 +18,7 @@ import io.weir.failover.Rack;
 import io.weir.failover.Rack.Place;
 import io.weir.failover.RoutedCluster;
 import io.weir.failover.RoutedCluster.Layout;
+import io.weir.testing.BackgroundProcess;
 import io.weir.testing.LabTest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -79,6 +80,10 @@ class BgpTest {
             cluster.powerOff(TWO);
             cluster.awaitRoutes(ONE);
             allLive(client, CONNECTIONS);
+            try (BackgroundProcess trace = cluster.trace(ONE)) {
+                assertTracesReplies(trace, "10.9.0.2", Rack.VIP);
+                assertTracesReplies(trace, "[2001:db8:9::2]", "[" + Rack.VIP6 + "]");
+            }
 
             cluster.rack().reconnect(TWO);
             cluster.start(TWO);
@@ -89,6 +94,13 @@ class BgpTest {
             closePair(); // the next test starts its own nodes
             throw failed;
         }
+    }
+
+    /** Waits until the trace shows a server's reply to this source address, and its translation for the client. */
+    private static void assertTracesReplies(BackgroundProcess trace, String source, String vip) {
+        String to = " > " + source + ":";
+        assertThat(trace.await(line -> line.contains(to)))
+                .containsSubsequence(" web", to, " => " + vip + ":" + Rack.PORT + " > ", " forwarded");
     }
 
     /** Takes over the nodes of the first test, or starts them if that test has not passed. */
