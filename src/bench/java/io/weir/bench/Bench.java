@@ -26,12 +26,18 @@ public final class Bench {
             Options options = new Options(arguments);
             Optional<Path> other = options.directory("--against");
             if (other.isPresent()) {
+                Path own = Path.of(System.getProperty("weir.root", ".")).toAbsolutePath();
+                Comparison.requireCheckout(other.get());
+                if (options.flag(DataPaths.NAME)) {
+                    System.exit(runAlone(new DataPaths(own, other.get().toAbsolutePath()), options) ? 0 : 1);
+                }
                 int rounds = options.number("--rounds", 3);
-                Path own = Path.of(System.getProperty("weir.root", "."));
                 System.exit(Comparison.run(own, other.get().toAbsolutePath(), rounds, options.rest()));
             }
-            if (options.flag("--rounds")) {
-                throw new Options.Usage("--rounds needs --against");
+            for (String word : List.of("--rounds", DataPaths.NAME)) {
+                if (options.flag(word)) {
+                    throw new Options.Usage(word + " needs --against");
+                }
             }
             System.exit(run(options) ? 0 : 1);
         } catch (Options.Usage wrong) {
@@ -40,6 +46,15 @@ public final class Bench {
                             + wrong.getMessage());
             System.exit(2);
         }
+    }
+
+    private static boolean runAlone(Part part, Options options) {
+        Effort effort = options.flag("--long") ? Effort.LONG : Effort.SHORT;
+        boolean verbose = options.flag("-v");
+        if (!options.rest().isEmpty()) {
+            throw new Options.Usage(part.name() + " cannot be combined with " + options.rest().getFirst());
+        }
+        return run(List.of(part), effort, verbose);
     }
 
     private static boolean run(Options options) {

@@ -26,13 +26,16 @@ final class Comparison {
 
     private Comparison() {}
 
+    static void requireCheckout(Path tree) {
+        if (!Files.isRegularFile(tree.resolve("weir")) || !Files.isExecutable(tree.resolve("weir"))) {
+            throw new Options.Usage(tree + " is not a checkout of Weir");
+        }
+    }
+
     /** Prints the ratios. Returns the exit code of the first benchmark run that fails, or 0. */
     static int run(Path own, Path other, int rounds, List<String> arguments) throws IOException, InterruptedException {
         if (rounds < 1) {
             throw new Options.Usage("--rounds must be at least 1");
-        }
-        if (!Files.isRegularFile(other.resolve("weir")) || !Files.isExecutable(other.resolve("weir"))) {
-            throw new Options.Usage(other + " is not a checkout of Weir");
         }
         if (arguments.contains("--against")) {
             throw new Options.Usage("--against can be given only once");

@@ -25,10 +25,10 @@ final class Packets implements Part {
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
-    private static final int XDP_PASS = 2;
+    static final int XDP_PASS = 2;
     static final int XDP_REDIRECT = 4;
 
-    private static final int OTHER_PORT = 9;
+    static final int OTHER_PORT = 9;
     private static final byte[] OTHER_V4 = Addresses.bytes("192.0.2.99");
     private static final byte[] OTHER_V6 = Addresses.bytes("fd30::99");
 

@@ -30,10 +30,17 @@ final class Router implements AutoCloseable {
     /** The MAC of the load balancer on both sides. */
     static final String BALANCER_MAC = "02:00:00:00:00:03";
 
-    private final Namespaces namespaces = new Namespaces(Bench.NAME);
-    private final Thread cleaner = Thread.ofPlatform().unstarted(namespaces::close);
+    private final Namespaces namespaces;
+    private final Thread cleaner;
 
     Router() {
+        this("");
+    }
+
+    /** @param instance distinguishes the namespaces of routers that exist at the same time */
+    Router(String instance) {
+        this.namespaces = new Namespaces(Bench.NAME, instance);
+        this.cleaner = Thread.ofPlatform().unstarted(namespaces::close);
         // Remove the namespaces even if the benchmark is interrupted.
         Runtime.getRuntime().addShutdownHook(cleaner);
         try {

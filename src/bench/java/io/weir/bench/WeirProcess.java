@@ -16,6 +16,7 @@ final class WeirProcess implements AutoCloseable {
             Path.of(System.getProperty("weir.root", "."), "weir").toAbsolutePath();
     private static final Path BPFFS = Path.of("/sys/fs/bpf");
 
+    private final Path launcher;
     private final Path pins;
     private final String settings;
     private final Path file;
@@ -31,6 +32,12 @@ final class WeirProcess implements AutoCloseable {
      * @param settings additional entries for the {@code :settings} map, in EDN syntax
      */
     WeirProcess(Path namespace, String name, String proxies, String settings) {
+        this(LAUNCHER.getParent(), namespace, name, proxies, settings);
+    }
+
+    /** Starts the Weir of another checkout. */
+    WeirProcess(Path checkout, Path namespace, String name, String proxies, String settings) {
+        this.launcher = checkout.resolve("weir");
         this.namespace = namespace;
         this.pins = BPFFS.resolve(Leftovers.ownName(Bench.NAME) + "-" + name);
         this.settings = settings;
@@ -41,7 +48,7 @@ final class WeirProcess implements AutoCloseable {
         }
         write(proxies);
         long start = System.nanoTime();
-        this.daemon = BackgroundProcess.start(namespace, List.of(LAUNCHER.toString(), "run", "-c", file.toString()));
+        this.daemon = BackgroundProcess.start(namespace, List.of(launcher.toString(), "run", "-c", file.toString()));
         try {
             daemon.await(line -> line.contains("ready") || line.contains("forwarding;"));
         } catch (RuntimeException failed) {
@@ -96,7 +103,7 @@ final class WeirProcess implements AutoCloseable {
     @Override
     public void close() {
         daemon.close();
-        Run.status("nsenter", "--net=" + namespace, LAUNCHER.toString(), "detach", "--pin-path", pins.toString());
+        Run.status("nsenter", "--net=" + namespace, launcher.toString(), "detach", "--pin-path", pins.toString());
         try {
             Files.deleteIfExists(file);
         } catch (IOException failed) {

@@ -12,7 +12,12 @@ public final class Namespaces implements AutoCloseable {
 
     /** Creates an empty set. {@code prefix} keeps the namespace names apart from those of concurrent tests. */
     public Namespaces(String prefix) {
-        this.prefix = Leftovers.ownName(prefix) + "-";
+        this(prefix, "");
+    }
+
+    /** @param instance keeps the names apart from those of other sets with the same prefix in this process */
+    public Namespaces(String prefix, String instance) {
+        this.prefix = Leftovers.ownName(prefix) + "-" + instance;
     }
 
     /** Makes a network namespace with lo up and forwarding off, and returns its path. */

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.bench;
+
+import io.weir.linux.bpf.BpfProgram;
+import io.weir.linux.bpf.TestRun;
+import io.weir.linux.bpf.Xdp;
+import io.weir.model.IpAddress;
+import io.weir.model.Mode;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * A real node of some checkout, whose attached XDP program gets packets from a {@link Driver}. This class uses only the
+ * configuration file and packets, so it works with any revision that has the mode.
+ */
+final class DrivenNode implements AutoCloseable {
+
+    private static final int CONNECTIONS = 1 << 21;
+    private static final int SOURCE_ADDRESSES = 16;
+    private static final int ETHERNET = 14;
+
+    private final Mode mode;
+    private final int slot;
+    private final Driver driver;
+    private final Router router;
+    private final WeirProcess node;
+    private final BpfProgram program;
+    private final int clientSide;
+    private final int serverSide;
+
+    /** @param slot the index of the node's program in the driver; must be unique */
+    DrivenNode(Path checkout, Mode mode, Driver driver, int slot) throws Exception {
+        this.mode = mode;
+        this.slot = slot;
+        this.driver = driver;
+        this.router = new Router("driven" + slot);
+        this.clientSide = router.inside(Router.BALANCER, () -> Router.index(Router.CLIENT_SIDE));
+        this.serverSide = router.inside(Router.BALANCER, () -> Router.index(Router.SERVER_SIDE));
+        router.in(
+                Router.BALANCER,
+                Stream.concat(sources(Addresses.V4), sources(Addresses.V6))
+                        .map(source -> "ip address add %s dev %s %s"
+                                .formatted(source, Router.SERVER_SIDE, source.contains(":") ? "nodad" : ""))
+                        .collect(Collectors.joining("\n")));
+        this.node = new WeirProcess(
+                checkout,
+                router.path(Router.BALANCER),
+                "driven" + slot,
+                "[" + proxy(Addresses.V4) + proxy(Addresses.V6) + "]",
+                ":xdp-mode :native :connection-timeout-sec 86400 :max-connections " + CONNECTIONS);
+        this.program = router.inside(
+                Router.BALANCER,
+                () -> BpfProgram.ofId(Xdp.query(clientSide).orElseThrow().programId()));
+        driver.install(slot, program);
+    }
+
+    private static Stream<String> sources(Addresses net) {
+        return IntStream.range(101, 101 + SOURCE_ADDRESSES).mapToObj(host -> (net.v4() ? "172.16.2." : "fd20::") + host);
+    }
+
+    private String proxy(Addresses net) {
+        String sources = sources(net).collect(Collectors.joining("\" \"", ":source-addresses [\"", "\"]"));
+        return """
+                {:name "v%d" :listen {:interfaces ["%s"] :address "%s" :port %d :protocols [:tcp]}
+                 :mode :%s %s :default-target {:ip "%s" :port %d}}
+                """.formatted(
+                        net.family(),
+                        Router.CLIENT_SIDE,
+                        IpAddress.ofBytes(net.vip()),
+                        Addresses.VIP_PORT,
+                        mode.name().toLowerCase(Locale.ROOT).replace('_', '-'),
+                        mode == Mode.FULL_NAT ? sources : "",
+                        IpAddress.ofBytes(net.target()),
+                        mode == Mode.DSR ? Addresses.VIP_PORT : Addresses.TARGET_PORT);
+    }
+
+    /** Returns a packet that arrives from the clients. */
+    Driver.Step fromClient(Frame frame) {
+        return new Driver.Step(frame, clientSide);
+    }
+
+    Driver.Step fromTarget(Frame frame) {
+        return new Driver.Step(frame, serverSide);
+    }
+
+    /**
+     * Completes the handshakes of the flows with the numbers from 0 to {@code flows - 1}.
+     *
+     * @return a reply on the last of these connections. The driver cannot derive a translated port from a flow's
+     *     number, so this frame makes the driver write its changes into the source MAC address, which nothing reads
+     */
+    Driver.Step establish(Addresses net, int flows) throws Exception {
+        return router.inside(Router.BALANCER, () -> {
+            byte[] forwarded = {};
+            for (int flow = 0; flow < flows; flow++) {
+                forwarded = send(ofFlow(Frame.toVip(net, Frame.SYN, 1, 0), net, flow), clientSide);
+                if (mode != Mode.DSR) {
+                    send(replyTo(forwarded, Frame.fromTarget(net, Frame.SYN | Frame.ACK, 1000, 2), net), serverSide);
+                }
+                send(ofFlow(Frame.toVip(net, Frame.ACK, 2, 1001), net, flow), clientSide);
+            }
+            return fromTarget(new Frame(replyTo(forwarded, Frame.fromTarget(net, Frame.ACK, 1001, 2), net), 6, 10));
+        });
+    }
+
+    private static byte[] ofFlow(Frame frame, Addresses net, int flow) {
+        return ByteBuffer.wrap(frame.bytes().clone())
+                .putInt(frame.addressAt(), Addresses.clientWord(net.clientWord(), flow))
+                .putShort(frame.portAt(), (short) Addresses.clientPort(flow))
+                .array();
+    }
+
+    /** Addresses a reply to the source of a forwarded packet. The data path does not verify checksums. */
+    private static byte[] replyTo(byte[] forwarded, Frame reply, Addresses net) {
+        int length = net.target().length;
+        int source = ETHERNET + (net.v4() ? 12 : 8);
+        int ports = source + 2 * length;
+        return ByteBuffer.wrap(reply.bytes().clone())
+                .put(source + length, Arrays.copyOfRange(forwarded, source, source + length))
+                .put(ports + 2, Arrays.copyOfRange(forwarded, ports, ports + 2))
+                .array();
+    }
+
+    private byte[] send(byte[] frame, int interfaceIndex) {
+        TestRun.Result result = TestRun.xdp(frame, interfaceIndex).on(program);
+        if (result.action() != Packets.XDP_REDIRECT) {
+            throw new IllegalStateException("a handshake packet got the XDP action " + result.action());
+        }
+        return result.packet();
+    }
+
+    /** Returns the nanoseconds per packet, without the driver's own time. */
+    double measure(Addresses net, List<Driver.Step> steps, Driver.Pick pick, long flows, int packets, int action)
+            throws Exception {
+        Driver.Plan plan = new Driver.Plan(net, steps, pick, flows);
+        return router.inside(
+                Router.BALANCER,
+                () -> driver.run(plan, slot, packets, action) - driver.run(plan, Driver.NOTHING, packets, action));
+    }
+
+    @Override
+    public void close() {
+        program.close();
+        node.close();
+        router.close();
+    }
+}
