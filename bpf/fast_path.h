@@ -34,6 +34,16 @@ enum fast_skip {
 	SKIP_DATAGRAM = 2,
 };
 
+/*
+ * Returns a constant result of an early exit. Without the barrier, the compiler loads the constant before each test
+ * that may exit, so the packets that pass all tests would pay for those loads.
+ */
+static __always_inline int exit_with(int result)
+{
+	barrier_var(result);
+	return result;
+}
+
 /* The result of a fast-path lookup: the record of an established flow that has no flags set. */
 struct established {
 	struct flow *flow;
@@ -131,7 +141,7 @@ static __always_inline int count_and_send(bool is_ready, const struct packet *pa
 					  enum direction direction, const struct hop *hop,
 					  struct target_counters *counters)
 {
-	if (!is_ready) {
+	if (unlikely(!is_ready)) {
 		count_reason(REASON_REWRITE_FAILED);
 		return XDP_DROP;
 	}
@@ -182,15 +192,15 @@ static __always_inline int forward_found(hook_context *context, const struct pac
 		hop_cross_family(context, packet, &copy.hop);
 		hop = &copy.hop;
 	}
-	if (!hop || must_defer_to_tc(packet, hop))
-		return SLOW_PATH;
+	if (unlikely(!hop || must_defer_to_tc(packet, hop)))
+		return exit_with(SLOW_PATH);
 
 	mode_rewrite(&rewrite, found->flow, (const void *)(found->flow + 1), packet->family, direction, mode);
-	if (!flow_is_unchanged(found->flow, found->word, rewrite_dependency(&rewrite)))
-		return SLOW_PATH;
+	if (unlikely(!flow_is_unchanged(found->flow, found->word, rewrite_dependency(&rewrite))))
+		return exit_with(SLOW_PATH);
 	if (mode_keeps_addresses(mode) ? packet->bytes + tunnel_overhead(rewrite.tunnel) > hop->mtu :
 					 !mode_translate_fast(context, packet, &rewrite, &mode_delta))
-		return SLOW_PATH;
+		return exit_with(SLOW_PATH);
 
 	if ((__s32)(now - found->flow->seen) >= (__s32)settings->hz)
 		found->flow->seen = now;
@@ -209,7 +219,7 @@ static __always_inline int forward_full_nat(hook_context *context, const struct 
 					    const struct established *found, enum direction direction,
 					    const struct settings *settings)
 {
-	if (found->flow->mode & MODE_CROSS_FAMILY)
+	if (unlikely(found->flow->mode & MODE_CROSS_FAMILY))
 		return forward_found(context, packet, found, direction, MODE_FULL_NAT | MODE_CROSS_FAMILY, settings);
 	return forward_found(context, packet, found, direction, MODE_FULL_NAT, settings);
 }
@@ -220,17 +230,17 @@ static __always_inline int forward_established(hook_context *context, const stru
 {
 	struct established found;
 
-	if (may_be_partial && has_partial_checksum(context, packet))
-		return XDP_PASS;
-	if (direction == DIRECTION_FORWARD && is_udp(packet) && !(skip & SKIP_DATAGRAM) &&
-	    settings->datagram_ports & datagram_port_bit(packet->key.destination_port))
-		return packet->family == FAMILY_V4 ? FAST_DATAGRAM_V4 : FAST_DATAGRAM_V6;
-	if (packet->tcp_flags & TCP_SYN_FIN_RST)
+	if (may_be_partial && unlikely(has_partial_checksum(context, packet)))
+		return exit_with(XDP_PASS);
+	if (direction == DIRECTION_FORWARD && unlikely(settings->datagram_ports) && is_udp(packet) &&
+	    !(skip & SKIP_DATAGRAM) && settings->datagram_ports & datagram_port_bit(packet->key.destination_port))
+		return exit_with(packet->family == FAMILY_V4 ? FAST_DATAGRAM_V4 : FAST_DATAGRAM_V6);
+	if (unlikely(packet->tcp_flags & TCP_SYN_FIN_RST))
 		return classify_handshake(packet, direction);
 	if (direction == DIRECTION_REPLY && may_be_for_source(settings, &packet->key) &&
 	    find_established_by_port(&found, packet, settings))
 		return forward_full_nat(context, packet, &found, direction, settings);
-	if (!find_established(&found, packet, direction, settings))
+	if (unlikely(!find_established(&found, packet, direction, settings)))
 		return classify_handshake(packet, direction);
 	if (direction == DIRECTION_FORWARD && mode_translates_source(found.flow))
 		return forward_full_nat(context, packet, &found, direction, settings);
@@ -248,8 +258,8 @@ static __always_inline int fast_path(hook_context *context, enum family family, 
 {
 	struct packet packet = { .interface = context->ingress_ifindex };
 
-	if (!parse_plain_family(context, &packet, family))
-		return XDP_PASS;
+	if (unlikely(!parse_plain_family(context, &packet, family)))
+		return exit_with(XDP_PASS);
 	if (may_be_request(settings, &packet.key))
 		return forward_established(context, &packet, DIRECTION_FORWARD, may_be_partial, skip, settings);
 	if (from_target_port(&packet.key))

@@ -20,11 +20,11 @@ __noinline int try_fast_path(struct xdp_md *context, bool may_be_partial, __u32 
 	const struct settings *settings = settings_find();
 	const struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet));
 
-	if (!settings || !ethernet || !is_for_this_host(ethernet, context->ingress_ifindex, settings) ||
-	    is_standby(context->ingress_ifindex, settings))
-		return XDP_PASS;
-	if (settings->trace_until && !(skip & SKIP_TRACE))
-		return FAST_TRACE;
+	if (unlikely(!settings || !ethernet || !is_for_this_host(ethernet, context->ingress_ifindex, settings) ||
+		     is_standby(context->ingress_ifindex, settings)))
+		return exit_with(XDP_PASS);
+	if (unlikely(settings->trace_until) && !(skip & SKIP_TRACE))
+		return exit_with(FAST_TRACE);
 	if (ethertype(ethernet) == bpf_htons(ETH_P_IP))
 		return fast_path(context, FAMILY_V4, may_be_partial, skip, settings);
 	return fast_path(context, FAMILY_V6, may_be_partial, skip, settings);

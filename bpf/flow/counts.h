@@ -104,7 +104,7 @@ static __always_inline void count_traffic(struct target_counters *counters, __u3
 {
 	counters->packets[direction]++;
 	counters->bytes[direction] += bytes;
-	if (__builtin_expect(counters->proxies[0] == proxy, true))
+	if (likely(counters->proxies[0] == proxy))
 		traffic_add(&counters->proxy_traffic[0], direction, bytes);
 	else if (counters->proxies[1] == proxy)
 		traffic_add(&counters->proxy_traffic[1], direction, bytes);
@@ -149,7 +149,7 @@ static __always_inline void count_handshake(struct target_counters *counters, __
 	counters->handshake_resets += event == HANDSHAKE_REFUSED;
 	counters->handshake_timeouts += event == HANDSHAKE_TIMED_OUT;
 	counters->early_resets += event == HANDSHAKE_THEN_RESET;
-	if (__builtin_expect(counters->proxies[0] == proxy, true))
+	if (likely(counters->proxies[0] == proxy))
 		counters->proxy_handshakes[0].events[event]++;
 	else if (counters->proxies[1] == proxy)
 		counters->proxy_handshakes[1].events[event]++;

@@ -11,6 +11,11 @@
 
 #define READ_ONCE(place) (*(const volatile typeof(place) *)&(place))
 
+#ifndef likely /* newer versions of libbpf define both macros */
+#define likely(condition) __builtin_expect(!!(condition), true)
+#define unlikely(condition) __builtin_expect(!!(condition), false)
+#endif
+
 /* Only x86 kernels have this type, so is_x86() uses it to detect the architecture. */
 struct cpuinfo_x86 {
 	int x86;
