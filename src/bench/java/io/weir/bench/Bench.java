@@ -52,7 +52,8 @@ public final class Bench {
         Effort effort = options.flag("--long") ? Effort.LONG : Effort.SHORT;
         boolean verbose = options.flag("-v");
         if (!options.rest().isEmpty()) {
-            throw new Options.Usage(part.name() + " cannot be combined with " + options.rest().getFirst());
+            throw new Options.Usage(
+                    part.name() + " cannot be combined with " + options.rest().getFirst());
         }
         return run(List.of(part), effort, verbose);
     }

@@ -63,8 +63,8 @@ record DataPaths(Path own, Path other) implements Part {
 
     private static void measure(Pair pair, Driver driver, Mode mode, Addresses net) throws Exception {
         String name = mode.name().toLowerCase(Locale.ROOT).replace('_', '-') + ", v" + net.family() + ", ";
-        Map<DrivenNode, Driver.Step> replies = Map.of(
-                pair.ours, pair.ours.establish(net, FLOWS), pair.theirs, pair.theirs.establish(net, FLOWS));
+        Map<DrivenNode, Driver.Step> replies =
+                Map.of(pair.ours, pair.ours.establish(net, FLOWS), pair.theirs, pair.theirs.establish(net, FLOWS));
         Frame unmatched = Frame.tcp(net, true, net.vip(), Packets.OTHER_PORT, Frame.ACK, 1, 1);
         pair.compare(
                 name + "not for a listener",
@@ -88,7 +88,9 @@ record DataPaths(Path own, Path other) implements Part {
             pair.compare(
                     name + "a packet of a handshake",
                     node -> open(
-                            node, net, List.of(node.fromClient(syn), node.fromTarget(synAck), node.fromClient(request))));
+                            node,
+                            net,
+                            List.of(node.fromClient(syn), node.fromTarget(synAck), node.fromClient(request))));
         }
         pair.compare(name + "SYN", node -> open(node, net, List.of(node.fromClient(syn))));
     }

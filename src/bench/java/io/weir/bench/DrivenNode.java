@@ -61,7 +61,8 @@ final class DrivenNode implements AutoCloseable {
     }
 
     private static Stream<String> sources(Addresses net) {
-        return IntStream.range(101, 101 + SOURCE_ADDRESSES).mapToObj(host -> (net.v4() ? "172.16.2." : "fd20::") + host);
+        return IntStream.range(101, 101 + SOURCE_ADDRESSES)
+                .mapToObj(host -> (net.v4() ? "172.16.2." : "fd20::") + host);
     }
 
     private String proxy(Addresses net) {
