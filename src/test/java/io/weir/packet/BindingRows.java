@@ -259,6 +259,23 @@ final class BindingRows {
                             story.ticksAfter(60);
                         },
                         Reason.TARGET_SILENT),
+                Tenants.row(
+                        "a flow whose PROXY header is never acknowledged times out when its client is reset",
+                        (story, caller) -> {
+                            sendsProxyHeader(story, caller);
+                            story.later(Setup.SYN_SECONDS + 1);
+                            assertThat(story.halfOpen(CLIENT, VIP, Transport.TCP))
+                                    .as("the flow, which outlasts the handshake timeout once its header is sent")
+                                    .isPresent();
+                            story.client(caller.hello()).answered(Reason.TARGET_SILENT, caller.reset());
+                            assertThat(story.halfOpen(CLIENT, VIP, Transport.TCP))
+                                    .as("the flow, for which a drain would wait")
+                                    .isEmpty();
+                            story.client(caller.hello()).answered(CONNECTION_UNKNOWN, caller.reset());
+                            story.ticksAfter(60);
+                        },
+                        Reason.TARGET_SILENT,
+                        CONNECTION_UNKNOWN),
                 Tenants.row("a client's RST reaches the target during the target's handshake", (story, caller) -> {
                     caller.calls();
                     caller.asks(caller.segment(RST, caller.stream.length, caller.stream.length));
@@ -287,6 +304,21 @@ final class BindingRows {
                             story.ticksAfter(60);
                         },
                         Reason.REJECTED));
+    }
+
+    /** Runs both handshakes of a proxy with the PROXY protocol, until the header and the hello are sent. */
+    private static void sendsProxyHeader(Story story, Caller caller) {
+        byte[] header = ProxyProtocolRows.Headed.v2(story).header();
+        caller.opens();
+        Step hello = story.client(caller.hello()).reading(Outcome.ROUTED);
+        // The target's stream starts earlier than the client's, by the length of the header.
+        Caller shifted = new Caller(story).saying(ClientHello.join(header, caller.stream), TARGET);
+        shifted.isn -= header.length;
+        shifted.cookie = caller.cookie;
+        shifted.calls(hello);
+        Packet replay = caller.fed(0, caller.stream.length);
+        story.target(shifted.synAck()).feeding(List.of(replay)).dropped(HELLO_TAKEN);
+        shifted.asks(story.client(replay), shifted.fed(0, shifted.stream.length));
     }
 
     private static List<Row> limits() {

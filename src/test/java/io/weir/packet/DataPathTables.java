@@ -37,6 +37,9 @@ import java.util.function.Consumer;
 /** Reads, ages and clears the tables of the data path. */
 public final class DataPathTables implements AutoCloseable {
 
+    /** The bit in {@code flow.answered} that is set once the PROXY header was sent. */
+    private static final int ANSWERED_HEADER = 8;
+
     private static final byte[] CLOCK = Clang.object("""
             #include <linux/bpf.h>
             #include <bpf/bpf_helpers.h>
@@ -449,7 +452,8 @@ public final class DataPathTables implements AutoCloseable {
         if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP) {
             return Setup.UDP_SECONDS;
         }
-        boolean lasts = state == Tables.State.GUEST.ordinal() || record.number(FlowAbi.Flow.ANSWERED) % 2 != 0;
+        boolean lasts = state == Tables.State.GUEST.ordinal()
+                || (record.number(FlowAbi.Flow.ANSWERED) & (FlowAbi.ANSWERED_UNPROVEN | ANSWERED_HEADER)) != 0;
         return lasts ? Setup.ESTABLISHED_SECONDS : Setup.SYN_SECONDS;
     }
 
