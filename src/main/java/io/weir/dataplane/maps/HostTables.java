@@ -140,7 +140,11 @@ public final class HostTables {
 
     public synchronized void writeAddresses() {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
-        for (byte[] address : OwnAddresses.all()) {
+        // The kernel sends a long list in parts, and skips an address if an earlier one is removed between two parts.
+        // So read the list twice, or a listener would refuse connections to the skipped address.
+        List<byte[]> listed = new ArrayList<>(OwnAddresses.all());
+        listed.addAll(OwnAddresses.all());
+        for (byte[] address : listed) {
             wanted.put(key(NodeAbi.OwnAddress.encode(IpAddress.ofBytes(address))), PRESENT);
         }
         replace(addresses, wanted);
