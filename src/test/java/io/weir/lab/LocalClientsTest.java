@@ -13,6 +13,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketException;
 import java.nio.channels.SocketChannel;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -31,6 +32,7 @@ class LocalClientsTest {
 
     private static final At LOOPBACK = Office.LOOPBACK;
     private static final String FULL = ":mode :full-nat :local-clients true";
+    private static final String API = ":admin-api {:enabled true}";
     private static final int SERVED = Site.SERVER_PORT;
 
     private static Office office;
@@ -179,19 +181,32 @@ class LocalClientsTest {
         String proxy = everywhere(80, Office.FAR.both(), FULL);
         office.weir.reconfigure(office.configuration(proxy, ""));
         node.kill();
-        office.balancer.run("ip address add 10.77.0.1 dev eth0; ip address add fd00:77::1 dev eth0 nodad");
+        office.balancer.run(
+                "ip address add 10.77.0.1 dev eth0; ip address add fd00:77::1 dev eth0 nodad preferred_lft 0");
         try (SocketChannel ipv4 = office.balancer.in(SocketChannel::open);
                 SocketChannel ipv6 = office.balancer.in(SocketChannel::open)) {
             ipv4.configureBlocking(false);
             ipv6.configureBlocking(false);
             ipv4.connect(new InetSocketAddress("10.77.0.1", 80));
             ipv6.connect(new InetSocketAddress("fd00:77::1", 80));
-            node = office.run(proxy, "");
+            node = office.run(proxy, API);
             for (SocketChannel client : List.of(ipv4, ipv6)) {
                 client.configureBlocking(true);
                 assertThat(client.finishConnect()).isTrue();
             }
         }
+    }
+
+    @Test
+    @Order(11)
+    void explain_warns_that_a_local_client_does_not_pass_lo_on_its_way_to_another_host() {
+        Function<String, String> steps =
+                destination -> office.api("'explain?client=%s&vip=%s:80'".formatted(Office.BALANCER.v4(), destination))
+                        .path("steps")
+                        .toString();
+        String warning = "only if this host has the destination address";
+        assertThat(steps.apply(Office.FAR.v4())).contains(warning);
+        assertThat(steps.apply(Office.BALANCER.v4())).contains("by lo").doesNotContain(warning);
     }
 
     @Test

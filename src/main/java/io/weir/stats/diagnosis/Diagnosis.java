@@ -105,6 +105,11 @@ public record Diagnosis(
                 + (hook.index() == routeInterface
                         ? ""
                         : " (uncertain: this host has no route to the client, or the route uses an interface that Weir is not attached to)");
+        if (hook.index() == routeInterface
+                && hook.interfaceName().equals("lo")
+                && inspection.interfaceTo(question.vip().address()).orElse(0) != routeInterface) {
+            arrival += " (only if this host has the destination address; at present it does not)";
+        }
         return new Explainer(snapshot, question, inspection.predict(question, hook.index()))
                 .explanation(arrival, nameOf, recentFailures(question));
     }
