@@ -56,6 +56,7 @@ enum service_flag {
 	SERVICE_ACCESS = 131072, /* :allow or :deny */
 	SERVICE_PER_DATAGRAM = 262144, /* :per-datagram true; UDP only */
 	SERVICE_CROSS_FAMILY = 524288, /* :cross-family true */
+	SERVICE_LOCAL_CLIENTS = 1048576, /* :local-clients true, with :address :local */
 };
 
 #define FAMILY_SOURCES 16

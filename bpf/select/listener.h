@@ -108,16 +108,19 @@ static __always_inline const struct service *listener_at(const __be32 *address, 
 
 /*
  * Whether a packet is addressed to this host. A client on this host can use a new VIP before user space has stored it
- * in own_addresses. So that the kernel does not refuse that client, a packet on lo needs no entry in own_addresses. A
- * loopback address always needs an entry, because targets may listen on the other loopback addresses.
+ * in own_addresses. So that the kernel does not refuse that client, a packet on lo needs no entry in own_addresses if
+ * the listener has :local-clients. Without that key it needs one, because other servers may listen on addresses that
+ * are only routed to lo. A loopback address always needs an entry, because targets may listen on the other loopback
+ * addresses.
  *
  * This function is not inlined, so that its lookup key does not use the caller's stack space.
  */
-__noinline bool is_for_own_address(struct packet *packet)
+__noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 {
 	if (!packet)
 		return false;
-	if (packet->interface == LOOPBACK_INTERFACE && !address_is_loopback(packet->family, packet->key.destination))
+	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&
+	    !address_is_loopback(packet->family, packet->key.destination))
 		return true;
 	return is_own_address(packet->family, packet->key.destination);
 }
@@ -156,7 +159,7 @@ static __always_inline struct service *listener_find(const struct packet *packet
 	service = bpf_map_lookup_elem(&services, &key.listener);
 	if (!service && ranged)
 		service = bpf_map_lookup_elem(&ranges, &key);
-	if (service && service->flags & SERVICE_LOCAL && !is_for_own_address((struct packet *)packet))
+	if (service && service->flags & SERVICE_LOCAL && !is_for_own_address((struct packet *)packet, service->flags))
 		return NULL;
 	return service;
 }

@@ -210,6 +210,20 @@ class LocalClientsTest {
     }
 
     @Test
+    @Order(12)
+    void a_listener_that_only_lists_lo_leaves_a_server_on_an_address_routed_to_lo_alone() throws IOException {
+        office.balancer.run("ip address add 10.78.0.1/24 dev lo");
+        Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
+        String proxy = everywhere(80, Office.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
+        // Native XDP is refused on lo, unless a proxy has :local-clients.
+        office.weir.reconfigure(office.configuration(proxy + everywhere(81, Office.FAR.both(), FULL), API));
+        assertServed(Office.BALANCER, 80, "far");
+        try (Conversation tcp = Conversation.tcp(office.balancer, "10.78.0.2", 80)) {
+            assertThat(tcp.seen().server()).isEqualTo("lb");
+        }
+    }
+
+    @Test
     @Order(2)
     void a_vip_serves_local_clients_in_full_nat_and_in_nat() throws IOException {
         assertServed(Office.VIP, 87, "far");

@@ -69,7 +69,8 @@ public record ServiceOptions(
         STORED,
         ACCESS,
         PER_DATAGRAM,
-        CROSS_FAMILY;
+        CROSS_FAMILY,
+        LOCAL_CLIENTS;
 
         /** Returns the flag's value in {@code enum service_flag}. */
         public int bit() {
@@ -154,6 +155,7 @@ public record ServiceOptions(
             case PERSISTENT ->
                 proxy.sessionPersistence() || applies(Flag.STORED, proxy, protocol, settings) && algorithm.hashes();
             case LOCAL -> proxy.listen().isLocal();
+            case LOCAL_CLIENTS -> proxy.listen().isLocal() && proxy.option(ProxyOption.LOCAL_CLIENTS);
             case ROUND_ROBIN -> algorithm == Algorithm.ROUND_ROBIN;
             case LEAST -> algorithm == Algorithm.LEAST_CONNECTIONS;
             case STORED -> proxy.option(ProxyOption.STORED_PERSISTENCE).isPresent();
