@@ -3,13 +3,16 @@
 hold       opens five connections, and uses them again after SIGUSR1
 idle       opens a connection, and waits until it is reset
 datagrams  sends datagrams from one socket, which both of echo.py's UDP ports must answer
+large      sends datagrams without DF that exceed the MTU, and again after SIGUSR1. The server must see the same sender
 """
 
+import os
 import signal
 import socket
 import sys
 
 LONGEST_SECONDS = 600
+IP_MTU_DISCOVER, IP_PMTUDISC_DONT = 10, 0  # from <linux/in.h>
 
 
 def exchange(connection):
@@ -51,10 +54,38 @@ def datagrams(service):
         client.connect(service)
         for _ in range(50):
             client.send(b"x")
-            servers.add(client.recv(100))
+            servers.add(client.recv(100).split()[0])
     print(f"50 datagrams of one socket were answered by {len(servers)} servers")
     sys.exit(len(servers) != 2)
 
 
+def exchange_large(client):
+    """Returns the first lines of the answers. 1,450 bytes fit the client's link, and the client itself fragments the others."""
+    lines = set()
+    for size in (1450, 4000, 20000):
+        sent = os.urandom(size)
+        client.send(sent)
+        line, echoed = client.recv(65535).split(b"\n", 1)
+        if echoed != sent:
+            sys.exit(f"a datagram of {size} bytes came back changed")
+        lines.add(line)
+    return lines
+
+
+def large(service):
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+    with socket.socket(type=socket.SOCK_DGRAM) as client:
+        client.setsockopt(socket.IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT)
+        client.settimeout(10)
+        client.connect(service)
+        lines = exchange_large(client)
+        print("connected", flush=True)
+        signal.sigwait([signal.SIGUSR1])
+        lines |= exchange_large(client)
+    if len(lines) != 1:
+        sys.exit(f"the server saw several senders: {lines}")
+    print("large datagrams still work")
+
+
 signal.alarm(LONGEST_SECONDS)  # the script that waits for this client may have been killed
-{"hold": hold, "idle": idle, "datagrams": datagrams}[sys.argv[1]]((sys.argv[2], int(sys.argv[3])))
+{"hold": hold, "idle": idle, "datagrams": datagrams, "large": large}[sys.argv[1]]((sys.argv[2], int(sys.argv[3])))

@@ -1,4 +1,7 @@
-"""Echoes what each connection sends: echo.py ADDRESS PORT. Answers datagrams on PORT and the next port with the port's number."""
+"""Echoes what each connection sends: echo.py ADDRESS PORT.
+
+Also echoes datagrams on PORT and the next port, after a line that names that port and the sender.
+"""
 
 import contextlib
 import socket
@@ -16,7 +19,8 @@ def answer(port):
     with socket.socket(type=socket.SOCK_DGRAM) as datagrams:
         datagrams.bind((sys.argv[1], port))
         while True:
-            datagrams.sendto(b"%d" % port, datagrams.recvfrom(100)[1])
+            data, sender = datagrams.recvfrom(65535)
+            datagrams.sendto(f"{port} {sender}\n".encode() + data, sender)
 
 
 for offset in range(2):

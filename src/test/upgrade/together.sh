@@ -5,6 +5,7 @@
 # If the earlier revision does not support full NAT, it must not receive full-NAT connections, and they must count as unprotected.
 # The same applies to connections from IPv6 to IPv4, which are open all the time and must not hinder the replication of the others.
 # Only the node of this revision has :per-datagram, :on-idle :reset and :source-networks. They must work beside the earlier node.
+# Flows of fragmented datagrams move between the nodes too.
 set -euo pipefail
 
 revision=${1:?"say which revision the other node has, such as a tag"}
@@ -71,6 +72,9 @@ plug new front clients 192.0.2.2
 plug old back servers 10.77.2.1
 plug new back servers 10.77.2.2
 plug server eth0 servers 10.77.2.9
+# Only the node of this revision can fragment in full NAT, so only its link to the server has a smaller MTU.
+ip -n weirmix-new link set back mtu 1400
+ip -n weirmix-switch link set new-servers mtu 1400
 ip -n weirmix-client address add fd77:1::9/64 dev eth0 nodad
 ip -n weirmix-new address add fd77:1::2/64 dev front nodad
 
@@ -79,7 +83,7 @@ lead() {
 	local router=192.0.2.1 gateway=10.77.2.1
 	[[ $1 == old ]] || router=192.0.2.2 gateway=10.77.2.2
 	ip -n weirmix-client route replace 192.0.2.80 via "$router"
-	ip -n weirmix-server route replace default via "$gateway"
+	ip -n weirmix-server route replace default via "$gateway" mtu 1400 # fits the links of both nodes
 }
 lead old
 
@@ -88,6 +92,8 @@ peer=10.77.2.2
 for host in old new; do
 	cat >"$work/$host.edn" <<-EDN
 		{:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}
+		            :default-target {:ip "10.77.2.9" :port 8080}}
+		           {:name "large" :listen {:interfaces ["front"] :address "192.0.2.80" :port 54 :protocols [:udp]}
 		            :default-target {:ip "10.77.2.9" :port 8080}}
 		           {:name "idle" :listen {:interfaces ["front"] :address "192.0.2.80" :port 81}
 		            :default-target {:ip "10.77.2.9" :port 8080}}]
@@ -105,6 +111,8 @@ sed -i 's/^{:proxies \[/&{:name "full" :mode :full-nat :source-addresses ["10.77
     :default-target {:ip "10.77.2.9" :port 8080}}/' "${files[@]}"
 ip -n weirmix-client route add 192.0.2.81 via 192.0.2.2
 sed -i 's/^{:proxies \[/&{:name "routed" :mode :full-nat :listen {:interfaces ["front"] :address "192.0.2.80" :port 82}\
+    :default-target {:ip "10.77.2.9" :port 8080}}/' "${files[@]}"
+sed -i 's/^{:proxies \[/&{:name "split" :mode :full-nat :listen {:interfaces ["front"] :address "192.0.2.80" :port 55 :protocols [:udp]}\
     :default-target {:ip "10.77.2.9" :port 8080}}/' "${files[@]}"
 [[ $expected == unprotected ]] || sed -i 's/:settings {/&:source-addresses ["10.77.9.1"] /' "$work/old.edn"
 # No BIRD runs here. The shell function "lead" changes the routes, as BGP would.
@@ -176,7 +184,7 @@ connect() {
 	processes+=($!)
 	await "the client '$1' is connected" grep -q connected "$work/$1.log"
 }
-# Signals a "hold" client to use its idle connections again, and waits until it exits. Usage: resume NAME PID
+# Signals a "hold" or "large" client to use its idle connections again, and waits until it exits. Usage: resume NAME PID
 resume() {
 	kill -USR1 "$2" || true
 	wait "$2" || status=$?
@@ -207,5 +215,25 @@ await "the earlier node has dropped its replica" metric old lb_cluster_conntrack
 resume quiet "$quiet"
 [[ $expected == unprotected ]] || lead old
 resume routed "$routed"
+
+# These flows come last, because UDP flows stay until their timeout and would change the counts above.
+for host in old new; do
+	await "the $host node has no replicas left" metric "$host" lb_cluster_conntrack_sync "== 0"
+done
+lead new
+connect split large 55
+split=$! flows=1
+if [[ $expected == replicated ]]; then
+	await "the earlier node has a replica of the flow that this revision fragments" metric old lb_cluster_conntrack_sync "== 1"
+	lead old
+	flows=2
+fi
+resume split "$split"
+lead old
+connect large large 54
+large=$!
+await "the node of this revision has replicas of the fragmented flows" metric new lb_cluster_conntrack_sync "== $flows"
+lead new
+resume large "$large"
 await "the nodes are still in one cluster" together
 exit "$status"

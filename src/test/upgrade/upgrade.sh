@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Upgrades a node under traffic. upgrade.sh REVISION runs that revision of this repository, kills it, and starts the current version on its
 # pinned maps. Then it reloads with keys that the revision may lack. Fails if a connection is lost or miscounted, or if one of those keys has
-# no effect. Needs root, git and python3. Takes three minutes, mostly to build the revision.
+# no effect, or if a fragmented datagram is lost. Needs root, git and python3.
+# Takes three minutes, mostly to build the revision.
 set -euo pipefail
 
 revision=${1:?"say which revision to upgrade from, such as a tag"}
@@ -66,6 +67,8 @@ if [[ ! -d $old ]]; then
 fi
 cat >"$work/web.edn" <<EDN
 {:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}
+            :default-target {:ip "10.77.2.2" :port 8080}}
+           {:name "large" :listen {:interfaces ["front"] :address "192.0.2.80" :port 54 :protocols [:udp]}
             :default-target {:ip "10.77.2.2" :port 8080}}]
  :settings {:pin-path "$pins" :admin-api {:enabled true}}}
 EDN
@@ -77,7 +80,8 @@ for namespace in client lb server; do
 	ip -n "weirup-$namespace" link set lo up
 done
 ip link add front netns weirup-lb type veth peer name eth0 netns weirup-client
-ip link add back netns weirup-lb type veth peer name eth0 netns weirup-server
+# The server's link has a smaller MTU, so that the client's large datagrams must be fragmented on their way.
+ip link add back netns weirup-lb mtu 1400 type veth peer name eth0 netns weirup-server mtu 1400
 ip -n weirup-lb address add 10.77.1.1/24 dev front
 ip -n weirup-lb address add 10.77.2.1/24 dev back
 ip -n weirup-lb link set front up
@@ -102,6 +106,10 @@ await connected "$work/talk.log"
 "${client[@]}" python3 "$here/clients.py" idle 192.0.2.80 80 >"$work/idle.log" 2>&1 &
 processes+=($!)
 await connected "$work/idle.log"
+"${client[@]}" python3 "$here/clients.py" large 192.0.2.80 54 >"$work/large.log" 2>&1 &
+large=$!
+processes+=("$large")
+await connected "$work/large.log"
 sleep 3 # let traffic run before the kill
 kill -9 "$former"
 wait "$former" 2>/dev/null || true
@@ -110,6 +118,9 @@ processes+=($!)
 await "ready:" "$work/new.log"
 grep -o "adopted .*" "$work/new.log"
 await_open 21 # the 20 connections that talk.py keeps open, and the idle one
+kill -USR1 "$large"
+await "still work" "$work/large.log"
+echo "after the upgrade: $(tail -n 1 "$work/large.log")"
 
 # The new keys must work after the upgrade. :on-idle applies to the adopted connections too, and must end only the idle one.
 cat >"$work/web.edn" <<EDN
@@ -119,6 +130,8 @@ cat >"$work/web.edn" <<EDN
             :default-target {:ip "10.77.2.2" :port 8080} :mode :full-nat :cross-family true}
            {:name "spread" :listen {:interfaces ["front"] :address "192.0.2.80" :port 53 :protocols [:udp]}
             :default-target ["10.77.2.2:8080" "10.77.2.2:8081"] :per-datagram true}
+           {:name "split" :listen {:interfaces ["front"] :address "192.0.2.80" :port 55 :protocols [:udp]}
+            :default-target {:ip "10.77.2.2" :port 8080} :mode :full-nat}
            {:name "routed" :listen {:interfaces ["front"] :address "192.0.2.80" :port 82}
             :default-target {:ip "10.77.2.2" :port 8080} :mode :full-nat :source-addresses ["10.77.9.1"]}]
  :settings {:pin-path "$pins" :admin-api {:enabled true}
@@ -136,6 +149,15 @@ await_open 20
 kill -USR1 "$cross"
 await "still work" "$work/cross.log"
 echo "across families: $(tail -n 1 "$work/cross.log")"
+
+# In full NAT, the data path fragments these datagrams itself. In NAT, it leaves that to the kernel.
+"${client[@]}" python3 "$here/clients.py" large 192.0.2.80 55 >"$work/split.log" 2>&1 &
+split=$!
+processes+=("$split")
+await connected "$work/split.log"
+kill -USR1 "$split"
+await "still work" "$work/split.log"
+echo "in full NAT: $(tail -n 1 "$work/split.log")"
 
 # No BIRD runs here, so check the routing table that BIRD would read. The server's default route leads to the source network.
 await "the source prefix 10.77.9.0/28 is announced" "$work/new.log"
