@@ -75,9 +75,8 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return new Configuration(scenario, version, Optional.of(files), hasNamedSource);
     }
 
-    /** A {@code :local} listener needs the key, or it may refuse local clients just after its VIP has moved. */
     private boolean usesLocalClientsKey(Service service) {
-        return (service.number() % 2 == 0 || service.has(LOCAL_ADDRESS)) && !scenario.releasedKeysOnly();
+        return service.number() % 2 == 0 && !scenario.releasedKeysOnly();
     }
 
     Configuration withNamedSource(boolean has) {
