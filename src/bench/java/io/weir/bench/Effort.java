@@ -14,4 +14,8 @@ record Effort(int rounds, int burstMillis, int trafficRounds, int trafficMillis,
 
     static final Effort SHORT = new Effort(11, 25, 5, 150, 1, 3);
     static final Effort LONG = new Effort(31, 50, 11, 1000, 3, 7);
+
+    Effort withMoreRounds(int factor) {
+        return new Effort(factor * rounds, burstMillis, trafficRounds, trafficMillis, loadSeconds, bulkRounds);
+    }
 }

@@ -12,7 +12,11 @@ import java.util.function.Consumer;
 final class PerDatagram implements Part {
 
     private static final int CONNECTIONS = 1 << 20;
-    private static final int PACKETS = 10_000;
+
+    /** Many short turns share more of the machine's noise than a few long ones, and fill the table no further. */
+    private static final int PACKETS = 2_000;
+
+    private static final int ROUNDS_FACTOR = 5;
     private static final int PROGRAM = 1;
     private static final Addresses NET = Addresses.V4;
 
@@ -58,7 +62,7 @@ final class PerDatagram implements Part {
                     ONE_SOCKET, turn(datagram, Driver.Pick.SAME),
                     NEW_SOCKETS, turn(datagram, Driver.Pick.SEQUENCE));
             String name = ":mode :" + mode.name().toLowerCase(Locale.ROOT).replace('_', '-');
-            Row row = new Turns(driver, effort).take(name, turns, Packets.XDP_REDIRECT);
+            Row row = new Turns(driver, effort.withMoreRounds(ROUNDS_FACTOR)).take(name, turns, Packets.XDP_REDIRECT);
             tables.requireOnly(Reason.NONE, Reason.HALF_OPEN_EVICTED);
             return row.with(Goal.atMost(ONE_SOCKET + " / " + SYN, row.ratio(ONE_SOCKET, SYN), 1))
                     .with(Goal.atMost(NEW_SOCKETS + " / " + SYN, row.ratio(NEW_SOCKETS, SYN), 1));
