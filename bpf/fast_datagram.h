@@ -98,6 +98,18 @@ static __always_inline int send_datagram(hook_context *context, const struct pac
 	return send_request(context, packet, entry, counters);
 }
 
+/* The common case of listener_find(): a listener for exactly this VIP and port. NULL does not rule out other listeners. */
+static __always_inline const struct service *listener_of_vip(const struct packet *packet,
+							     const struct settings *settings)
+{
+	struct service_key key = { .port = packet->key.destination_port,
+				   .protocol = IPPROTO_UDP,
+				   .family = packet->family };
+
+	__builtin_memcpy(key.address, packet->key.destination, sizeof(key.address));
+	return settings->flags & SETTINGS_RETIRING ? NULL : bpf_map_lookup_elem(&services, &key);
+}
+
 /*
  * Returns a verdict or an enum fast_result. The family is a compile-time constant. The packet is a local variable that
  * the compiler can keep in registers. Global functions need a pointer to memory, so they get a copy in scratch->packet.
@@ -111,8 +123,12 @@ static __always_inline int forward_datagram(hook_context *context, struct scratc
 	if (!scratch || !settings || needs_slow_opening(packet.interface, settings) ||
 	    !parse_plain_family(context, &packet, family) || !is_udp(&packet) || from_target_port(&packet.key))
 		return FAST_FLOW;
-	scratch->packet = packet;
-	service = listener_find(&scratch->packet);
+	/* The most common case needs no copy: an IPv4 datagram for a NAT listener with a VIP and without access rules. */
+	service = family == FAMILY_V4 ? listener_of_vip(&packet, settings) : NULL;
+	if (!service || !mode_is_plain_listener(service) || service->flags & SERVICE_ACCESS) {
+		scratch->packet = packet;
+		service = service ?: listener_find(&scratch->packet);
+	}
 	if (!service || !(service->flags & SERVICE_PER_DATAGRAM))
 		return FAST_FLOW;
 	if (mode_has_fast_syn(service)) {

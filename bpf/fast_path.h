@@ -175,6 +175,18 @@ static __always_inline enum fast_result classify_handshake(const struct packet *
 	}
 }
 
+/* Whether XDP can send the packet to this hop, after any change of its address family. */
+static __always_inline bool can_send_at_xdp(hook_context *context, const struct packet *packet, const struct hop *hop,
+					    enum flow_mode mode)
+{
+	struct hop adapted = { .interface = hop->interface, .mtu = hop->mtu };
+
+	if (!(mode & MODE_CROSS_FAMILY))
+		return !must_defer_to_tc(packet, hop);
+	hop_cross_family(context, packet, &adapted);
+	return !must_defer_to_tc(packet, &adapted);
+}
+
 /* Forwards a packet of the flow that was found. The mode is a compile-time constant, so each mode gets its own code. */
 static __always_inline int forward_found(hook_context *context, const struct packet *packet,
 					 const struct established *found, enum direction direction, enum flow_mode mode,
@@ -182,17 +194,12 @@ static __always_inline int forward_found(hook_context *context, const struct pac
 {
 	struct target_counters *counters = counters_of(found->flow->target);
 	__u32 mode_delta = 0, now = jiffies();
-	union hop_words copy;
+	union hop_words to_client;
 	struct rewrite rewrite;
 	const struct hop *hop;
 
-	hop = counters ? cached_hop(&copy, found, counters, direction, settings, now) : NULL;
-	if (hop && mode & MODE_CROSS_FAMILY) {
-		copy.hop = *hop;
-		hop_cross_family(context, packet, &copy.hop);
-		hop = &copy.hop;
-	}
-	if (unlikely(!hop || must_defer_to_tc(packet, hop)))
+	hop = counters ? cached_hop(&to_client, found, counters, direction, settings, now) : NULL;
+	if (unlikely(!hop || !can_send_at_xdp(context, packet, hop, mode)))
 		return exit_with(SLOW_PATH);
 
 	mode_rewrite(&rewrite, found->flow, (const void *)(found->flow + 1), packet->family, direction, mode);

@@ -139,10 +139,11 @@ static __always_inline void source_address(__be32 *address, const struct flow *f
 {
 	__u32 index = flow->source;
 	const struct own_address *source = index == SOURCE_VIP ? NULL : bpf_map_lookup_elem(&sources, &index);
+	const __be32 *chosen = source ? source->address : vip;
 
 #pragma unroll
 	for (int i = 0; i < words; i++)
-		address[i] = source ? source->address[i] : vip[i];
+		address[i] = chosen[i];
 }
 
 /*
