@@ -135,8 +135,9 @@ struct scratch {
 	struct flow_entry shadow;
 	struct quote quote;
 	struct port_choice ports;
+	__u64 random; /* the state of random_identification(); it lasts from packet to packet */
 };
-WEIR_ASSERT_SIZE(struct scratch, 736);
+WEIR_ASSERT_SIZE(struct scratch, 744);
 
 /* clang-format on */
 

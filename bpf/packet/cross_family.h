@@ -70,6 +70,22 @@ static __always_inline const struct ipv6_fragment *final_fragment_header(hook_co
 	return header && header->identification == packet->identification ? header : NULL;
 }
 
+/*
+ * Returns a random IPv4 identification. Calling the kernel's generator for each packet would cost a tenth of the
+ * packet's time. So this is a linear congruential generator (Knuth's MMIX), which the kernel reseeds every 256 steps.
+ */
+static __always_inline __u16 random_identification(void)
+{
+	struct scratch *scratch = scratch_find();
+
+	if (!scratch)
+		return 0;
+	if (!(__u8)scratch->random)
+		scratch->random ^= (__u64)bpf_get_prandom_u32() << 32 | (__u64)bpf_get_prandom_u32() << 8;
+	scratch->random = scratch->random * 6364136223846793005ULL + 1442695040888963407ULL;
+	return scratch->random >> 48;
+}
+
 /* Fills in the fragmentation fields of an IPv4 header from an IPv6 packet (RFC 7915 sections 5.1 and 5.1.1). */
 static __always_inline bool fragment_fields_from_ipv6(hook_context *context, const struct packet *packet,
 						      struct ip_fields *fields)
@@ -82,7 +98,7 @@ static __always_inline bool fragment_fields_from_ipv6(hook_context *context, con
 		 * fragment packets up to that size.
 		 */
 		fields->may_fragment = !exceeds_mtu(packet, IPV6_MINIMUM_MTU);
-		fields->identification = fields->may_fragment ? bpf_get_prandom_u32() : 0;
+		fields->identification = fields->may_fragment ? random_identification() : 0;
 		return true;
 	}
 	header = final_fragment_header(context, packet);
