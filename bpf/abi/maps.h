@@ -50,6 +50,14 @@ struct {
 	__type(value, struct answer);
 } answers SEC(".maps");
 
+/* The state of the generator for IPv4 identifications, see packet/cross_family.h. */
+struct {
+	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
+	__uint(max_entries, 1);
+	__type(key, __u32);
+	__type(value, __u64);
+} id_generator SEC(".maps");
+
 /*
  * Connection and traffic counts for each pair of proxy and target. Writer: data path; user space deletes an idle
  * element once its proxy or target has been removed.

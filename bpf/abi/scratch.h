@@ -135,9 +135,8 @@ struct scratch {
 	struct flow_entry shadow;
 	struct quote quote;
 	struct port_choice ports;
-	__u64 random; /* the state of random_identification(); it lasts from packet to packet */
 };
-WEIR_ASSERT_SIZE(struct scratch, 744);
+WEIR_ASSERT_SIZE(struct scratch, 736);
 
 /* clang-format on */
 

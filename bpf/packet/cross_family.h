@@ -76,14 +76,15 @@ static __always_inline const struct ipv6_fragment *final_fragment_header(hook_co
  */
 static __always_inline __u16 random_identification(void)
 {
-	struct scratch *scratch = scratch_find();
+	__u32 zero = 0;
+	__u64 *state = bpf_map_lookup_elem(&id_generator, &zero);
 
-	if (!scratch)
+	if (!state)
 		return 0;
-	if (!(__u8)scratch->random)
-		scratch->random ^= (__u64)bpf_get_prandom_u32() << 32 | (__u64)bpf_get_prandom_u32() << 8;
-	scratch->random = scratch->random * 6364136223846793005ULL + 1442695040888963407ULL;
-	return scratch->random >> 48;
+	if (!(__u8)*state)
+		*state ^= (__u64)bpf_get_prandom_u32() << 32 | (__u64)bpf_get_prandom_u32() << 8;
+	*state = *state * 6364136223846793005ULL + 1442695040888963407ULL;
+	return *state >> 48;
 }
 
 /* Fills in the fragmentation fields of an IPv4 header from an IPv6 packet (RFC 7915 sections 5.1 and 5.1.1). */

@@ -47,6 +47,7 @@ public final class MapShape {
     public static final String SCRATCH = "scratch";
     public static final String WAITING_LINES = "waiting_lines";
     public static final String ANSWERS = "answers";
+    public static final String ID_GENERATOR = "id_generator";
     public static final String CONNECTIONS = "connections";
     public static final String ZERO_COUNTS = "zero_counts";
     public static final String SOURCE_LIMITS = "source_limits";

@@ -47,6 +47,7 @@ final class Migration {
             MapShape.ZERO_COUNTS,
             MapShape.CLIENT_HOPS,
             MapShape.ANSWERS,
+            MapShape.ID_GENERATOR,
             MapShape.SAVED_SYNS,
             MapShape.HELLO_PROGRAM,
             MapShape.WAITING_LINES,

@@ -218,6 +218,6 @@ class AbiCheckTest {
      */
     @Test
     void abi_hash_is_unchanged() {
-        assertThat(AbiCheck.hash()).isEqualTo("1e1f5a5f5c1f");
+        assertThat(AbiCheck.hash()).isEqualTo("cbe147c227c7");
     }
 }
