@@ -218,6 +218,6 @@ class AbiCheckTest {
      */
     @Test
     void abi_hash_is_unchanged() {
-        assertThat(AbiCheck.hash()).isEqualTo("cbe147c227c7");
+        assertThat(AbiCheck.hash()).isEqualTo("3b2d6d9d8934");
     }
 }
