@@ -194,6 +194,11 @@ final class Connection {
         sockets.forEach(Connection::reset);
     }
 
+    /** Resets a TCP client's socket, which is created before the server's. */
+    void resetClient() {
+        sockets.stream().findFirst().ifPresent(Connection::reset);
+    }
+
     static void reset(Socket socket) {
         try (socket) {
             socket.setSoLinger(true, 0);

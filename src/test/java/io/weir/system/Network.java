@@ -241,7 +241,7 @@ final class Network {
     }
 
     /**
-     * Deletes the links of a node that is unplugged. Close the node's server sockets first: an idle socket can keep a
+     * Deletes the links of a node that is unplugged. Close the sockets on the node first: an idle socket can keep a
      * cached route to the device, and the kernel then waits for that socket before it finishes the deletion.
      */
     void deleteLinks(int node) {

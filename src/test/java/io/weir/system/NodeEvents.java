@@ -89,6 +89,7 @@ record NodeEvents(Site site, History history) {
             site.steering.leave(node);
         });
         hosted.forEach(service -> site.server(service, node.index).close());
+        site.history.connections().filter(one -> hasClientOn(node, one)).forEach(Connection::resetClient);
         site.network.deleteLinks(node.index);
         lost.end();
         history.log("the VIPs are on the other nodes");
@@ -106,6 +107,10 @@ record NodeEvents(Site site, History history) {
         site.setInService(node, true);
     }
 
+    private boolean hasClientOn(Node node, Connection connection) {
+        return site.nodeOf(connection.plan.client()).filter(node::equals).isPresent();
+    }
+
     /**
      * Whether a connection's client, server or source address belongs to a node's host. An address in a source network
      * does not.
@@ -113,7 +118,7 @@ record NodeEvents(Site site, History history) {
     private boolean dependsOn(Node node, Connection connection) {
         Connection.Plan plan = connection.plan;
         Address own = Address.node(plan.service().serverNet(), node.index);
-        return site.nodeOf(plan.client()).filter(node::equals).isPresent()
+        return hasClientOn(node, connection)
                 || connection.server == node.index && plan.service().isOnNode(node.index)
                 || connection
                         .peer
