@@ -220,20 +220,20 @@ resume routed "$routed"
 for host in old new; do
 	await "the $host node has no replicas left" metric "$host" lb_cluster_conntrack_sync "== 0"
 done
+# Count the replicas of both flows before either flow moves. A node that has just forwarded a flow keeps it for a while
+# after a peer has taken it over, so later counts would depend on the timing.
 lead new
 connect split large 55
-split=$! flows=1
-if [[ $expected == replicated ]]; then
+split=$!
+[[ $expected == unprotected ]] ||
 	await "the earlier node has a replica of the flow that this revision fragments" metric old lb_cluster_conntrack_sync "== 1"
-	lead old
-	flows=2
-fi
-resume split "$split"
 lead old
 connect large large 54
 large=$!
-await "the node of this revision has replicas of the fragmented flows" metric new lb_cluster_conntrack_sync "== $flows"
+await "the node of this revision has a replica of the earlier node's fragmented flow" metric new lb_cluster_conntrack_sync "== 1"
 lead new
 resume large "$large"
+[[ $expected == unprotected ]] || lead old
+resume split "$split"
 await "the nodes are still in one cluster" together
 exit "$status"
