@@ -133,30 +133,11 @@ final class Network {
         Link link = lab.link(fabric, port, host, device);
         asWire(link);
         fabric.run("ip link set %s master net%d".formatted(port, address.net()));
-        host.run("ip link set %s address %s\n".formatted(device, mac(address))
+        host.run("ip link set %s address 02:00:00:00:%02x:%02x\n".formatted(device, address.net(), address.host())
                 + "sysctl -qw net.ipv4.conf.all.send_redirects=0 net.ipv4.conf.%s.send_redirects=0".formatted(device)
                 + " net.ipv6.conf.%s.accept_redirects=0 net.ipv6.conf.%1$s.ndisc_notify=1\n".formatted(device)
                 + add(address, device));
         return link;
-    }
-
-    private static String mac(Address address) {
-        return "02:00:00:00:%02x:%02x".formatted(address.net(), address.host());
-    }
-
-    /** Gives the other hosts neighbour entries for a node's floating addresses, as recent traffic would have. */
-    void fillNeighbourTables(List<Address> floating, int node) {
-        for (Host host :
-                Stream.concat(Stream.of(router, neighbour), servers.stream()).toList()) {
-            host.run(floating.stream()
-                    .filter(address -> host == router || address.net() == serverNet)
-                    .map(address -> inBothFamilies(family -> "ip neighbour replace %s lladdr %s dev %s nud stale"
-                            .formatted(
-                                    address.text(family),
-                                    mac(Address.node(address.net(), node)),
-                                    host == router ? "eth" + address.net() : "eth0")))
-                    .collect(Collectors.joining()));
-        }
     }
 
     /** The router's NAT and firewall for the clients of one service. */

@@ -141,7 +141,7 @@ record NodeEvents(Site site, History history) {
         Runnable resolve = () -> {};
         if (twoMasters && site.steering instanceof Vrrp vrrp) {
             Node second = vrrp.backup();
-            vrrp.claimBesideMaster(second);
+            vrrp.claim(second);
             history.log(second + " takes the VIPs too");
             resolve = () -> vrrp.yieldTo(second);
         }

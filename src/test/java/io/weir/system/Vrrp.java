@@ -12,13 +12,11 @@ import java.util.stream.Collectors;
  */
 final class Vrrp implements Steering {
 
-    private final Network network;
     private final List<Node> nodes;
     private final List<Address> addresses = new ArrayList<>();
     private Node master;
 
     Vrrp(Scenario scenario, Network network, List<Node> nodes) {
-        this.network = network;
         this.nodes = nodes;
         addresses.add(network.gateway());
         for (Service service : scenario.services()) {
@@ -63,20 +61,10 @@ final class Vrrp implements Steering {
      * Adds the floating addresses to a node, and announces them to the neighbours. Only IPv4 needs arping. The kernel
      * announces a new IPv6 address itself, provided that the address is added without {@code nodad}.
      */
-    private void claim(Node node) {
+    void claim(Node node) {
         node.host()
                 .run(forEachAddress("ip address add %1$s dev %3$s; ip address add %2$s dev %3$s preferred_lft 0")
                         + forEachAddress("arping -q -U -c 1 -I %3$s %1$s >/dev/null 2>&1 &"));
-    }
-
-    /**
-     * Begins a split brain, in which all neighbours follow the announcements of the second master. A neighbour without
-     * an entry for a VIP would ask for it later, and both masters would answer. A connection's two directions could then
-     * pass through nodes that cannot reach each other, which the manual names as a limit.
-     */
-    void claimBesideMaster(Node second) {
-        network.fillNeighbourTables(addresses, master.index);
-        claim(second);
     }
 
     /** Ends a split brain by leaving the VIPs to the winner. */
