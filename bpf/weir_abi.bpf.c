@@ -45,6 +45,7 @@ struct abi {
 	struct link link;
 	struct retiring_link retiring_link;
 	struct own_address own_address;
+	struct announcement_key announcement_key;
 	struct server_mac server_mac;
 	struct settings settings;
 	struct waiting_line waiting_line;

@@ -16,6 +16,7 @@
 #include "proxy/handshake.h"
 #include "select/rejection.h"
 #include "trace.h"
+#include "two_masters.h"
 
 /* The value of PACKET_OTHERHOST. Including <linux/if_packet.h> would pull in the C library. */
 #define PACKET_TO_OTHER_HOST 3
@@ -162,6 +163,9 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 		step = check_translate(context, scratch);
 	if (step != STEP_REFUSE)
 		return TC_ACT_UNSPEC;
+	if ((scratch->reason == REASON_NOT_IP || scratch->reason == REASON_PROTOCOL) &&
+	    is_left_to_other_master(context, &scratch->packet))
+		return drop(REASON_OTHER_MASTER);
 	/*
 	 * Do not report a very small MTU to a full-NAT target. All clients reach the target from this host's source
 	 * addresses, so the target would apply that MTU to all of them. A client could abuse this: it can lower the MTU

@@ -159,6 +159,14 @@ struct {
 	__type(value, __u64);
 } target_limits SEC(".maps");
 
+/* When another host last announced an address of this host, in jiffies. See two_masters.h. Writer: data path. */
+struct {
+	__uint(type, BPF_MAP_TYPE_LRU_HASH);
+	__uint(max_entries, 4096);
+	__type(key, struct announcement_key);
+	__type(value, __u32);
+} announcements SEC(".maps");
+
 /* The number of flows that are replicated from peers. Writer: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

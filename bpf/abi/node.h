@@ -62,6 +62,15 @@ struct own_address {
 };
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
+/* An address of this host that another host has announced on an interface, see two_masters.h. */
+struct announcement_key {
+	struct own_address address;
+	__u32 interface;
+	__u8 neighbour[6]; /* all zero for the announcement itself, or the MAC of a neighbour whose request was dropped */
+	__u16 pad;
+};
+WEIR_ASSERT_SIZE(struct announcement_key, 32);
+
 /* The MAC of another server that serves the same VIP with direct server return, see endpoint.h. */
 struct server_mac {
 	__be32 vip[4];

@@ -162,7 +162,9 @@
 	/* A full NAT or DSR packet exceeds the path MTU and has no DF flag, so it was split. */ \
 	X(FRAGMENTED, 65, FORWARDED, HARMLESS, "IPv4 packets in full NAT or direct server return that exceed the path MTU and were fragmented, which is slower.") \
 	/* A packet has no equivalent in the other address family (RFC 7915). */ \
-	X(UNTRANSLATABLE, 66, DROPPED, WARN, "Packets that cannot be translated between IPv4 and IPv6, such as fragmented datagrams without a UDP checksum.")
+	X(UNTRANSLATABLE, 66, DROPPED, WARN, "Packets that cannot be translated between IPv4 and IPv6, such as fragmented datagrams without a UDP checksum.") \
+	/* An ARP request or a neighbour solicitation for an address that another host has announced, see two_masters.h. */ \
+	X(OTHER_MASTER, 67, DROPPED, HARMLESS, "Requests for this host’s MAC address, left to another host that has announced the same IP address. Check for two VRRP masters.")
 
 enum reason {
 #define ENUMERATOR(name, number, ...) REASON_##name = number,

@@ -43,6 +43,7 @@ class CompletenessTest {
             Map.entry(Reason.REPLY_NO_NEIGHBOUR, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.REPLY_BY_STACK, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.OTHER_STATION, ONLY_WHERE_PACKETS_COME_IN),
+            Map.entry(Reason.OTHER_MASTER, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.NO_ROUTE, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.FORWARDING_OFF, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.NOT_REDIRECTABLE, ONLY_WHERE_PACKETS_COME_IN),

@@ -21,6 +21,7 @@ final class Rows {
                         UdpRows.all(),
                         PromotionRows.all(),
                         EndpointRows.all(),
+                        TwoMastersRows.all(),
                         SharedPortRows.all(),
                         DirectRows.all(),
                         RangeRows.all(),

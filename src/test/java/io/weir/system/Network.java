@@ -140,6 +140,11 @@ final class Network {
         return link;
     }
 
+    /** Makes the hosts of one side ask for MAC addresses again, as when their neighbour entries expire. */
+    void flushNeighbourTables(boolean ofServers) {
+        (ofServers ? servers : List.of(router, neighbour)).forEach(host -> host.run("ip neighbour flush all"));
+    }
+
     /** The router's NAT and firewall for the clients of one service. */
     private void filter(Service service) {
         String ports = service.firstPort() + "-" + (service.firstPort() + 9);

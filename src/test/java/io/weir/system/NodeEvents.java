@@ -128,7 +128,8 @@ record NodeEvents(Site site, History history) {
 
     /**
      * Cuts one node off from the cluster until it declares a peer dead. If {@code twoMasters} is true, the VRRP backup
-     * also takes the VIPs meanwhile, so that two nodes hold them (split brain).
+     * also takes the VIPs meanwhile, so that two nodes hold them (split brain). Some neighbours then have to ask
+     * for the VIPs' MAC addresses.
      */
     void split(boolean twoMasters) {
         Node node = site.steering.active();
@@ -143,6 +144,8 @@ record NodeEvents(Site site, History history) {
             Node second = vrrp.backup();
             vrrp.claim(second);
             history.log(second + " takes the VIPs too");
+            // Only one side asks, because hosts that all receive the same two answers would all choose the same.
+            site.network.flushNeighbourTables(site.scenario.seed() % 2 == 0);
             resolve = () -> vrrp.yieldTo(second);
         }
         moving.end();

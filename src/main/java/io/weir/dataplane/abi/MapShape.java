@@ -35,6 +35,7 @@ public final class MapShape {
     public static final String SAVED_SYNS = "saved_syns";
     public static final String LOCAL_MACS = "local_macs";
     public static final String OWN_ADDRESSES = "own_addresses";
+    public static final String ANNOUNCEMENTS = "announcements";
     public static final String SERVER_MACS = "server_macs";
     public static final String TARGET_HOSTS = "target_hosts";
     public static final String RETIRING_LINKS = "retiring_links";

@@ -60,6 +60,7 @@ final class Migration {
             MapShape.LINKS,
             MapShape.LOCAL_MACS,
             MapShape.OWN_ADDRESSES,
+            MapShape.ANNOUNCEMENTS,
             MapShape.VERDICTS,
             MapShape.SHADOW_STATE,
             MapShape.SHADOW_OWNERS,

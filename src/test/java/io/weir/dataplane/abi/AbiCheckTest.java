@@ -218,6 +218,6 @@ class AbiCheckTest {
      */
     @Test
     void abi_hash_is_unchanged() {
-        assertThat(AbiCheck.hash()).isEqualTo("3b2d6d9d8934");
+        assertThat(AbiCheck.hash()).isEqualTo("e872b268d14a");
     }
 }

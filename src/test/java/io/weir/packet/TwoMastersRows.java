@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.packet;
+
+import static io.weir.packet.Role.OTHER_TARGET;
+import static io.weir.packet.Role.OWN_TARGET;
+import static io.weir.packet.Role.TARGET;
+import static io.weir.packet.Role.THIRD_TARGET;
+
+import io.weir.dataplane.abi.MapShape;
+import io.weir.dataplane.abi.Reason;
+import io.weir.dataplane.maps.SettingsTable;
+import io.weir.model.IpAddress;
+import io.weir.model.IpAddress.Family;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Test cases for ARP and neighbour discovery while another host has an address of this host, that of OWN_TARGET. */
+final class TwoMastersRows {
+
+    private static final Mac OTHER_MASTER = THIRD_TARGET.mac();
+    private static final Mac OWN_MAC = Side.CLIENTS.mac();
+
+    private TwoMastersRows() {}
+
+    static List<Row> all() {
+        return Stream.of(
+                        dropping(
+                                "after another master's announcement, each neighbour's request is left to it", link -> {
+                                    link.passes(link.request(TARGET));
+                                    link.passes(link.announcement(OTHER_MASTER));
+                                    link.drops(link.request(TARGET));
+                                    link.drops(link.request(OTHER_TARGET));
+                                }),
+                        dropping("a repeated request shows that the other master has failed", link -> {
+                            link.passes(link.announcement(OTHER_MASTER));
+                            link.drops(link.request(TARGET));
+                            link.passes(link.request(TARGET));
+                            link.passes(link.request(OTHER_TARGET));
+                        }),
+                        dropping("this host answers requests again after its own announcement", link -> {
+                            link.passes(link.announcement(OTHER_MASTER));
+                            link.drops(link.request(TARGET));
+                            link.sends(link.announcement(OWN_MAC));
+                            link.passes(link.request(OTHER_TARGET));
+                        }),
+                        dropping("a request that this host sends is no announcement", link -> {
+                            link.passes(link.announcement(OTHER_MASTER));
+                            link.sends(link.request(TARGET));
+                            link.drops(link.request(TARGET));
+                        }),
+                        dropping("an announcement affects no unicast request, and no other interface", link -> {
+                            link.passes(link.announcement(OTHER_MASTER));
+                            link.passes(link.message(false, OWN_MAC, TARGET.mac(), TARGET, OWN_TARGET));
+                            new Link(link.story, Side.SERVERS).passes(link.request(TARGET));
+                            link.drops(link.request(TARGET));
+                        }),
+                        passing("requests are answered after an announcement from a shared virtual MAC", link -> {
+                            link.passes(link.announcement(OWN_MAC));
+                            link.passes(link.request(TARGET));
+                        }),
+                        passing("a neighbour's answer to a request is no announcement", link -> {
+                            link.passes(link.message(true, OWN_MAC, OTHER_MASTER, OWN_TARGET, OWN_TARGET));
+                            link.passes(link.request(TARGET));
+                        }),
+                        passing("requests for the addresses of other hosts pass", link -> {
+                            link.passes(link.message(true, link.everyone(), OTHER_MASTER, TARGET, TARGET));
+                            link.passes(link.message(false, link.everyone(), OTHER_TARGET.mac(), OTHER_TARGET, TARGET));
+                        }),
+                        passing("a node without a cluster answers every request", link -> {
+                            link.setClustered(false);
+                            link.passes(link.announcement(OTHER_MASTER));
+                            link.passes(link.request(TARGET));
+                        }))
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    private static List<Row> dropping(String sentence, Consumer<Link> steps) {
+        return rows(sentence, steps, Reason.OTHER_MASTER);
+    }
+
+    private static List<Row> passing(String sentence, Consumer<Link> steps) {
+        return rows(sentence, steps);
+    }
+
+    /** Returns a row for each family, because ARP and ICMPv6 pass with different reasons. */
+    private static List<Row> rows(String sentence, Consumer<Link> steps, Reason... drops) {
+        return Stream.of(Family.values())
+                .map(family -> Row.of(sentence + (family == Family.V4 ? " (ARP)" : " (neighbour discovery)"), story -> {
+                            DataPath.deleteAll(story.path().objects().map(MapShape.ANNOUNCEMENTS));
+                            Link link = new Link(story, Side.CLIENTS);
+                            link.setClustered(true);
+                            steps.accept(link);
+                        })
+                        .in(family)
+                        .counting(passedReason(family), drops))
+                .toList();
+    }
+
+    private static Reason passedReason(Family family) {
+        return family == Family.V4 ? Reason.NOT_IP : Reason.PROTOCOL;
+    }
+
+    private record Link(Story story, Side side) {
+
+        void setClustered(boolean clustered) {
+            try (SettingsTable settings =
+                    new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {
+                settings.writeReplicates(clustered);
+            }
+        }
+
+        void passes(byte[] frame) {
+            story.at(story.hook(), side, frame).withWrongChecksums().passed(passedReason(story.family()));
+        }
+
+        void drops(byte[] frame) {
+            story.at(story.hook(), side, frame).dropped(Reason.OTHER_MASTER);
+        }
+
+        void sends(byte[] frame) {
+            story.at(Hook.EGRESS, side, frame).withWrongChecksums().passed(passedReason(story.family()));
+        }
+
+        Mac everyone() {
+            return new Mac(story.v4() ? 0xffff_ffff_ffffL : 0x3333_0000_0001L);
+        }
+
+        byte[] request(Role neighbour) {
+            return message(false, everyone(), neighbour.mac(), neighbour, OWN_TARGET);
+        }
+
+        byte[] announcement(Mac from) {
+            return message(true, everyone(), from, OWN_TARGET, OWN_TARGET);
+        }
+
+        /** Returns a request for the address of {@code subject}, or an answer that names its MAC address. */
+        byte[] message(boolean isAnswer, Mac to, Mac from, Role sender, Role subject) {
+            byte[] address = subject.address(story.family()).bytes();
+            if (story.v4()) {
+                return ByteBuffer.allocate(42)
+                        .put(to.bytes())
+                        .put(from.bytes())
+                        .put(new byte[] {0x08, 0x06, 0, 1, 0x08, 0, 6, 4, 0, (byte) (isAnswer ? 2 : 1)})
+                        .put(from.bytes())
+                        .put(sender.address(Family.V4).bytes())
+                        .put(Mac.NONE.bytes())
+                        .put(address)
+                        .array();
+            }
+            Transport icmp = new Transport.Icmp(Family.V6, isAnswer ? 136 : 135, 0, 0, address);
+            return Packet.between(Family.V6, sender, subject, icmp)
+                    .toward(IpAddress.parse("ff02::1"), 0)
+                    .withHops(255)
+                    .with(to, from)
+                    .frame();
+        }
+    }
+}
