@@ -5,6 +5,7 @@ import io.weir.linux.NetworkNamespace;
 import io.weir.model.Mode;
 import io.weir.model.Plural;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -14,6 +15,9 @@ import java.util.function.Consumer;
 /**
  * Compares the time per packet of this tree with that of another checkout. A shared machine changes its speed within
  * seconds, which hides small differences between separate runs. So both data paths run in one process, in short turns.
+ *
+ * <p>The time also depends on where the kernel happens to place a node's programs and maps, by up to 15 %. So the
+ * nodes are started several times, and each start counts as one sample.
  */
 record DataPaths(Path own, Path other) implements Part {
 
@@ -22,14 +26,19 @@ record DataPaths(Path own, Path other) implements Part {
     private static final String OWN = "this tree";
     private static final String OTHER = "the other";
     private static final int FLOWS = 1 << 16;
-    private static final int PACKETS = 30_000;
+    private static final int UDP_FLOWS = 1 << 10;
+    private static final int PACKETS = 10_000;
+    private static final int TC_PACKETS = 100;
     private static final int OPENINGS = 2048;
-    private static final int ROUNDS_FACTOR = 3;
+    private static final int TURNS = 40;
 
     /** Measures one burst of packets on a node, in nanoseconds per packet. */
     private interface Burst {
         double on(DrivenNode node) throws Exception;
     }
+
+    /** The median times of both nodes after one start, and the median ratio of their turns. */
+    private record Start(double own, double other, double ratio) {}
 
     @Override
     public String name() {
@@ -38,27 +47,46 @@ record DataPaths(Path own, Path other) implements Part {
 
     @Override
     public String method() {
-        return "ns a packet as in 'packets', in the XDP programs of two running nodes, which take turns every few"
-                + " milliseconds. The ratio is the median over the turns, with the lower and upper quartile. The other is "
-                + other + ".";
+        return "ns a packet as in 'packets', in the programs of two running nodes, which take turns every few"
+                + " milliseconds. Each start of the nodes is one sample. The ratio is the median over the starts, with"
+                + " its 95 % confidence interval. The other is " + other + ".";
     }
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         for (Mode mode : Mode.values()) {
-            try (Driver driver = new Driver();
-                    DrivenNode ours = new DrivenNode(own, mode, driver, 1);
-                    DrivenNode theirs = new DrivenNode(other, mode, driver, 2)) {
-                Pair pair = new Pair(ours, theirs, ROUNDS_FACTOR * effort.rounds(), rows);
-                // Pin a thread of its own, so that the nodes of the next mode do not inherit the CPU affinity.
-                NetworkNamespace.run(Path.of("/proc/self/ns/net"), () -> {
-                    Core.of(Runtime.getRuntime().availableProcessors() - 1).pin();
-                    measure(pair, driver, mode, Addresses.V4);
-                    measure(pair, driver, mode, Addresses.V6);
-                    return true;
-                });
+            Map<String, List<Start>> starts = new LinkedHashMap<>();
+            for (int start = 0; start < effort.rounds(); start++) {
+                startAndMeasure(mode, start % 2 == 0, starts);
             }
+            starts.forEach((name, samples) -> rows.accept(row(name, samples)));
         }
+    }
+
+    private void startAndMeasure(Mode mode, boolean ownFirst, Map<String, List<Start>> starts) throws Exception {
+        try (Driver driver = new Driver();
+                DrivenNode first = new DrivenNode(ownFirst ? own : other, mode, driver, 1);
+                DrivenNode second = new DrivenNode(ownFirst ? other : own, mode, driver, 2)) {
+            Pair pair = ownFirst ? new Pair(first, second, starts) : new Pair(second, first, starts);
+            // Pin a thread of its own, so that the next nodes do not inherit the CPU affinity.
+            NetworkNamespace.run(Path.of("/proc/self/ns/net"), () -> {
+                Core.of(Runtime.getRuntime().availableProcessors() - 1).pin();
+                measure(pair, driver, mode, Addresses.V4);
+                measure(pair, driver, mode, Addresses.V6);
+                return true;
+            });
+        }
+    }
+
+    private static Row row(String name, List<Start> starts) {
+        Map<String, Samples> values = new LinkedHashMap<>();
+        values.put(OWN, new Samples(starts.stream().mapToDouble(Start::own).toArray()));
+        values.put(OTHER, new Samples(starts.stream().mapToDouble(Start::other).toArray()));
+        Samples ratios = new Samples(starts.stream().mapToDouble(Start::ratio).toArray());
+        Samples interval = ratios.confidenceIntervalOfMedian();
+        return Row.of(name, "ns a packet", values)
+                .noting(String.format(
+                        Locale.ROOT, "ratio %.2f, %.2f to %.2f", ratios.median(), interval.min(), interval.max()));
     }
 
     private static void measure(Pair pair, Driver driver, Mode mode, Addresses net) throws Exception {
@@ -76,11 +104,20 @@ record DataPaths(Path own, Path other) implements Part {
                     name + "to the target, " + Plural.of(flows, "flow"),
                     node -> forward(node, net, List.of(node.fromClient(request)), Driver.Pick.RANDOM, flows));
         }
+        pair.compare(
+                name + "to the target, 1 flow, in TC", node -> node.measureTc(node.fromClient(request), TC_PACKETS));
         if (mode != Mode.DSR) {
             pair.compare(
                     name + "to the client, 1 flow",
                     node -> forward(node, net, List.of(replies.get(node)), Driver.Pick.SAME, 1));
+            pair.compare(name + "to the client, 1 flow, in TC", node -> node.measureTc(replies.get(node), TC_PACKETS));
         }
+        Frame datagram = Frame.udp(net, true, net.vip(), Addresses.VIP_PORT, Frame.BYTES);
+        pair.ours.establishUdp(net, datagram, UDP_FLOWS);
+        pair.theirs.establishUdp(net, datagram, UDP_FLOWS);
+        pair.compare(
+                name + "UDP to the target, " + Plural.of(UDP_FLOWS, "flow"),
+                node -> forward(node, net, List.of(node.fromClient(datagram)), Driver.Pick.RANDOM, UDP_FLOWS));
         driver.goOnFrom(FLOWS);
         Frame syn = Frame.toVip(net, Frame.SYN, 1, 0);
         Frame synAck = Frame.fromTarget(net, Frame.SYN | Frame.ACK, 1000, 2);
@@ -104,27 +141,20 @@ record DataPaths(Path own, Path other) implements Part {
         return node.measure(net, steps, Driver.Pick.SEQUENCE, 1L << 32, OPENINGS, Packets.XDP_REDIRECT);
     }
 
-    private record Pair(DrivenNode ours, DrivenNode theirs, int rounds, Consumer<Row> rows) {
+    private record Pair(DrivenNode ours, DrivenNode theirs, Map<String, List<Start>> starts) {
 
         void compare(String name, Burst burst) throws Exception {
-            Map<DrivenNode, double[]> nanos = Map.of(ours, new double[rounds], theirs, new double[rounds]);
-            for (int round = 0; round < rounds; round++) {
-                // Alternate the order, because the second node of a round finds other data in the caches.
-                for (DrivenNode node : round % 2 == 0 ? List.of(ours, theirs) : List.of(theirs, ours)) {
-                    nanos.get(node)[round] = burst.on(node);
+            Map<DrivenNode, double[]> nanos = Map.of(ours, new double[TURNS], theirs, new double[TURNS]);
+            for (int turn = 0; turn < TURNS; turn++) {
+                // Alternate the order, because the second node of a turn finds other data in the caches.
+                for (DrivenNode node : turn % 2 == 0 ? List.of(ours, theirs) : List.of(theirs, ours)) {
+                    nanos.get(node)[turn] = burst.on(node);
                 }
             }
-            Map<String, Samples> values = new LinkedHashMap<>();
-            values.put(OWN, new Samples(nanos.get(ours)));
-            values.put(OTHER, new Samples(nanos.get(theirs)));
-            Samples ratios = values.get(OWN).with(values.get(OTHER), (first, second) -> first / second);
-            rows.accept(Row.of(name, "ns a packet", values)
-                    .noting(String.format(
-                            Locale.ROOT,
-                            "ratio %.2f, %.2f to %.2f",
-                            ratios.median(),
-                            ratios.quantile(0.25),
-                            ratios.quantile(0.75))));
+            Samples own = new Samples(nanos.get(ours));
+            Samples other = new Samples(nanos.get(theirs));
+            starts.computeIfAbsent(name, _ -> new ArrayList<>())
+                    .add(new Start(own.median(), other.median(), own.ratioTo(other)));
         }
     }
 }

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
+import io.weir.dataplane.host.LinkName;
+import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.TestRun;
 import io.weir.linux.bpf.Xdp;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -21,9 +25,10 @@ import java.util.stream.Stream;
  */
 final class DrivenNode implements AutoCloseable {
 
-    private static final int CONNECTIONS = 1 << 21;
+    private static final int CONNECTIONS = 1 << 20;
     private static final int SOURCE_ADDRESSES = 16;
     private static final int ETHERNET = 14;
+    private static final int TC_REDIRECT = 7;
 
     private final Mode mode;
     private final int slot;
@@ -31,6 +36,8 @@ final class DrivenNode implements AutoCloseable {
     private final Router router;
     private final WeirProcess node;
     private final BpfProgram program;
+    private final BpfProgram tcProgram;
+    private final BpfLink driverLink;
     private final int clientSide;
     private final int serverSide;
 
@@ -58,6 +65,21 @@ final class DrivenNode implements AutoCloseable {
                 Router.BALANCER,
                 () -> BpfProgram.ofId(Xdp.query(clientSide).orElseThrow().programId()));
         driver.install(slot, program);
+        this.tcProgram = tcProgram(node.pins());
+        router.in(Router.CLIENT, "ip link add unused0 type veth peer name unused1");
+        this.driverLink = router.inside(Router.CLIENT, () -> driver.attachTo(Router.index("unused0")));
+    }
+
+    /** Finds the TC program by its pinned link. Such links exist since Linux 6.6. */
+    private static BpfProgram tcProgram(Path pins) throws IOException {
+        String name = new LinkName(LinkName.Hook.INGRESS, Router.CLIENT_SIDE).fileName();
+        try (Stream<Path> files = Files.walk(pins);
+                BpfLink link = BpfLink.open(files.filter(file -> file.endsWith(name))
+                        .findAny()
+                        .orElseThrow(() -> new IllegalStateException(
+                                "no TC link in " + pins + ": this benchmark needs Linux 6.6 or later")))) {
+            return BpfProgram.ofId(link.info().programId());
+        }
     }
 
     private static Stream<String> sources(Addresses net) {
@@ -68,7 +90,7 @@ final class DrivenNode implements AutoCloseable {
     private String proxy(Addresses net) {
         String sources = sources(net).collect(Collectors.joining("\" \"", ":source-addresses [\"", "\"]"));
         return """
-                {:name "v%d" :listen {:interfaces ["%s"] :address "%s" :port %d :protocols [:tcp]}
+                {:name "v%d" :listen {:interfaces ["%s"] :address "%s" :port %d :protocols [:tcp :udp]}
                  :mode :%s %s :default-target {:ip "%s" :port %d}}
                 """.formatted(
                         net.family(),
@@ -110,6 +132,21 @@ final class DrivenNode implements AutoCloseable {
         });
     }
 
+    /** Opens the UDP flows with the numbers from 0 to {@code flows - 1}, and answers their first datagrams. */
+    void establishUdp(Addresses net, Frame datagram, int flows) throws Exception {
+        Frame reply = Frame.udp(net, false, net.target(), Addresses.TARGET_PORT, Frame.BYTES);
+        router.inside(Router.BALANCER, () -> {
+            for (int flow = 0; flow < flows; flow++) {
+                byte[] forwarded = send(ofFlow(datagram, net, flow), clientSide);
+                if (mode != Mode.DSR) {
+                    send(replyTo(forwarded, reply, net), serverSide);
+                }
+                send(ofFlow(datagram, net, flow), clientSide);
+            }
+            return true;
+        });
+    }
+
     private static byte[] ofFlow(Frame frame, Addresses net, int flow) {
         return ByteBuffer.wrap(frame.bytes().clone())
                 .putInt(frame.addressAt(), Addresses.clientWord(net.clientWord(), flow))
@@ -131,7 +168,7 @@ final class DrivenNode implements AutoCloseable {
     private byte[] send(byte[] frame, int interfaceIndex) {
         TestRun.Result result = TestRun.xdp(frame, interfaceIndex).on(program);
         if (result.action() != Packets.XDP_REDIRECT) {
-            throw new IllegalStateException("a handshake packet got the XDP action " + result.action());
+            throw new IllegalStateException("a new flow's packet got the XDP action " + result.action());
         }
         return result.packet();
     }
@@ -145,8 +182,29 @@ final class DrivenNode implements AutoCloseable {
                 () -> driver.run(plan, slot, packets, action) - driver.run(plan, Driver.NOTHING, packets, action));
     }
 
+    /**
+     * Returns the median nanoseconds of one packet in the TC program. The program changes the packet, so each run is a
+     * system call of its own. The result therefore includes reading the clock, and is useful only for comparisons.
+     */
+    double measureTc(Driver.Step step, int packets) throws Exception {
+        TestRun run = TestRun.skb(step.frame().bytes(), step.interfaceIndex(), step.interfaceIndex());
+        return router.inside(Router.BALANCER, () -> {
+            double[] nanos = new double[packets];
+            for (int i = 0; i < packets; i++) {
+                TestRun.Result result = run.on(tcProgram);
+                if (result.action() != TC_REDIRECT) {
+                    throw new IllegalStateException("a packet got the TC action " + result.action());
+                }
+                nanos[i] = result.nanos();
+            }
+            return new Samples(nanos).median();
+        });
+    }
+
     @Override
     public void close() {
+        driverLink.close();
+        tcProgram.close();
         program.close();
         node.close();
         router.close();

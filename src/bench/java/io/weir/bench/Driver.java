@@ -1,8 +1,10 @@
 package io.weir.bench;
 
+import io.weir.linux.bpf.BpfLink;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.linux.bpf.TestRun;
+import io.weir.linux.bpf.Xdp;
 import java.util.List;
 import java.util.Optional;
 
@@ -78,6 +80,14 @@ final class Driver implements AutoCloseable {
 
     void install(int index, BpfProgram program) {
         program.putInto(object.map("programs"), index);
+    }
+
+    /**
+     * Attaches the generator to an unused interface of the calling thread's namespace. Otherwise the kernel adds the
+     * program to its XDP dispatcher before each run and removes it afterwards, which takes tens of milliseconds.
+     */
+    BpfLink attachTo(int interfaceIndex) {
+        return BpfLink.xdp(object.program("drive"), interfaceIndex, Xdp.Mode.NATIVE);
     }
 
     /** Makes {@link Pick#SEQUENCE} resume at flow number {@code flow + 1}. */

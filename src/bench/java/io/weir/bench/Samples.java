@@ -24,6 +24,25 @@ record Samples(double... values) {
         return sorted[Math.max(0, (int) Math.ceil(share * sorted.length) - 1)];
     }
 
+    /**
+     * Returns the samples between which the true median lies with a confidence of 95 %, whatever their distribution.
+     * With fewer than six samples the confidence is lower, and all of them are returned.
+     */
+    Samples confidenceIntervalOfMedian() {
+        // The number of samples below the true median has a binomial distribution.
+        double exactly = Math.pow(0.5, values.length);
+        double atMost = exactly;
+        int outside = 0;
+        while (true) {
+            exactly *= (values.length - outside) / (outside + 1.0);
+            atMost += exactly;
+            if (2 * atMost > 0.05) {
+                return new Samples(Arrays.copyOfRange(sorted(), outside, values.length - outside));
+            }
+            outside++;
+        }
+    }
+
     double min() {
         return sorted()[0];
     }

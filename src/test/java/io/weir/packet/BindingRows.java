@@ -242,11 +242,7 @@ final class BindingRows {
                                 caller.isWokenAfter(pause).sent(story.forwarded(caller.call()));
                             }
                             caller.isWokenAfter(15.25).answered(Reason.TARGET_SILENT, caller.reset());
-                            assertThat(story.halfOpen(CLIENT, VIP, Transport.TCP))
-                                    .as("the flow, for which a drain would wait")
-                                    .isEmpty();
-                            story.client(caller.hello()).answered(CONNECTION_UNKNOWN, caller.reset());
-                            story.ticksAfter(60);
+                            assertFlowIsGone(story, caller);
                         },
                         Reason.TARGET_SILENT,
                         CONNECTION_UNKNOWN),
@@ -268,11 +264,7 @@ final class BindingRows {
                                     .as("the flow, which outlasts the handshake timeout once its header is sent")
                                     .isPresent();
                             story.client(caller.hello()).answered(Reason.TARGET_SILENT, caller.reset());
-                            assertThat(story.halfOpen(CLIENT, VIP, Transport.TCP))
-                                    .as("the flow, for which a drain would wait")
-                                    .isEmpty();
-                            story.client(caller.hello()).answered(CONNECTION_UNKNOWN, caller.reset());
-                            story.ticksAfter(60);
+                            assertFlowIsGone(story, caller);
                         },
                         Reason.TARGET_SILENT,
                         CONNECTION_UNKNOWN),
@@ -357,5 +349,13 @@ final class BindingRows {
                             caller.isAnswered();
                         },
                         Reason.TARGET_LIMITED));
+    }
+
+    private static void assertFlowIsGone(Story story, Caller caller) {
+        assertThat(story.halfOpen(CLIENT, VIP, Transport.TCP))
+                .as("the flow, for which a drain would wait")
+                .isEmpty();
+        story.client(caller.hello()).answered(CONNECTION_UNKNOWN, caller.reset());
+        story.ticksAfter(60);
     }
 }

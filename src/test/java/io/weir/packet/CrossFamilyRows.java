@@ -15,7 +15,9 @@ import static io.weir.packet.Transport.SYN;
 import static io.weir.packet.Transport.TCP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.Reason;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.packet.Counters.Count;
@@ -23,6 +25,7 @@ import io.weir.packet.Crossing.End;
 import io.weir.packet.Packet.Extension;
 import io.weir.packet.Transport.Tcp;
 import io.weir.packet.Transport.Udp;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -265,6 +268,19 @@ final class CrossFamilyRows {
                     Packet packet = end.packet(Crossing.segment(3));
                     Set<Integer> identifications = new HashSet<>();
                     for (int i = 0; i < 8; i++) {
+                        Step step = end.sends(packet);
+                        end.arrives(step, packet, end.translated(packet));
+                        identifications.add(Crossing.identification(step));
+                    }
+                    assertThat(identifications).hasSizeGreaterThan(4);
+                }),
+                row("the generator of identifications gets a random seed", story -> {
+                    End end = Crossing.start(story).connects().end(Family.V6);
+                    Packet packet = end.packet(Crossing.segment(3));
+                    BpfMap generator = story.path().objects().map(MapShape.ID_GENERATOR);
+                    Set<Integer> identifications = new HashSet<>();
+                    for (int i = 0; i < 8; i++) {
+                        generator.put(0, generator.element(Arena.ofAuto()));
                         Step step = end.sends(packet);
                         end.arrives(step, packet, end.translated(packet));
                         identifications.add(Crossing.identification(step));

@@ -30,9 +30,10 @@ class VipFilterTest {
         assertThat(filter.isEmpty()).isTrue();
     }
 
-    /** Whether the filter has set the one bit that a filter for this address alone clears. */
+    /** Looks an address up as the data path does: the XOR of its bytes selects one of 128 bits. */
     private static boolean excludes(VipFilter filter, IpAddress address) {
-        VipFilter alone = VipFilter.of(List.of(Optional.of(address)));
-        return IntStream.range(0, filter.words()).anyMatch(index -> (filter.word(index) & ~alone.word(index)) != 0);
+        byte[] bytes = address.bytes();
+        int bit = IntStream.range(0, bytes.length).map(at -> bytes[at]).reduce(0, (one, other) -> one ^ other) & 127;
+        return (filter.word(bit / 32) >>> bit % 32 & 1) == 1;
     }
 }

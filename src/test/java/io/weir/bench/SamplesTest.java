@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class SamplesTest {
+
+    /** The expected ranks are those of the tables for the sign test. */
+    @ParameterizedTest
+    @CsvSource({"1, 1, 1", "6, 1, 6", "9, 2, 8", "11, 2, 10", "31, 10, 22"})
+    void the_confidence_interval_of_the_median_lies_between_two_ranks(int count, int lowest, int highest) {
+        Samples descending = new Samples(
+                IntStream.range(0, count).mapToDouble(i -> count - i).toArray());
+        Samples interval = descending.confidenceIntervalOfMedian();
+        assertThat(interval.min()).isEqualTo(lowest);
+        assertThat(interval.max()).isEqualTo(highest);
+    }
+}
