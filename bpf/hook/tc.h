@@ -139,13 +139,15 @@ __noinline bool prepare_other_family(hook_context *context, struct packet *packe
 __noinline enum step tc_translate(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
+	enum reason obstacle = REASON_NONE;
 	struct packet *packet;
-	enum reason obstacle;
 
 	if (!scratch || !settings)
 		return STEP_DEFER;
 	packet = &scratch->packet;
-	obstacle = obstacle_of(context, packet, &scratch->rewrite);
+	/* Most packets have no obstacle in any mode, and are spared the call. */
+	if (is_fragment(packet) || hop_obstacle(packet, &scratch->rewrite.hop))
+		obstacle = obstacle_of(context, packet, &scratch->rewrite);
 	scratch->obstacle = obstacle;
 	if (obstacle == REASON_FRAGMENTED) /* the fragments are counted instead of the packet */
 		return STEP_FRAGMENT;

@@ -87,7 +87,7 @@ __noinline int mode_translate(hook_context *context, struct scratch *scratch)
 {
 	__u32 delta;
 
-	if (!scratch || scratch->rewrite.mode == MODE_NAT)
+	if (!scratch)
 		return 0;
 	delta = scratch->rewrite.mode & MODE_SPLICED ? splice_packet(context, &scratch->packet, &scratch->rewrite) : 0;
 	if (is_syn(&scratch->packet))
@@ -145,12 +145,17 @@ __noinline bool mode_change_family(hook_context *context, struct scratch *scratc
  */
 static __always_inline bool mode_apply(hook_context *context, struct scratch *scratch, bool routed)
 {
+	__u32 delta = 0;
+
 	if (mode_keeps_addresses(scratch->rewrite.mode))
 		return !routed || mode_forward(context, scratch);
+	/* Tested here, because a call costs about 15 ns on processors that need return thunks. */
+	if (scratch->rewrite.mode & (MODE_SPLICED | MODE_PROXY | MODE_NO_TIMESTAMPS))
+		delta = mode_translate(context, scratch);
 	if (scratch->rewrite.mode & MODE_CROSS_FAMILY)
-		return mode_change_family(context, scratch, routed, mode_translate(context, scratch));
+		return mode_change_family(context, scratch, routed, delta);
 	return rewrite_packet(context, &scratch->packet, &scratch->rewrite, routed ? &scratch->rewrite.hop : NULL,
-			      mode_translate(context, scratch));
+			      delta);
 }
 
 /* The following functions are for ICMP errors. */

@@ -221,17 +221,24 @@ static __always_inline void hop_cross_family(hook_context *context, const struct
 		hop->interface |= HOP_BY_TC;
 }
 
+/* A non-inlined wrapper of hop_cross_family(). */
+__noinline int hop_change_family(hook_context *context, struct scratch *scratch)
+{
+	if (scratch)
+		hop_cross_family(context, &scratch->packet, &scratch->rewrite.hop);
+	return 0;
+}
+
 /*
  * Adjusts the hop's MTU for a tunnel or a change of address family, so that it applies to the packet before its
  * rewrite.
  */
-__noinline int hop_leave_room(hook_context *context, struct scratch *scratch)
+static __always_inline void hop_leave_room(hook_context *context, struct scratch *scratch)
 {
-	if (scratch && scratch->rewrite.mode & MODE_CROSS_FAMILY)
-		hop_cross_family(context, &scratch->packet, &scratch->rewrite.hop);
-	else if (scratch && scratch->rewrite.hop.mtu)
+	if (scratch->rewrite.mode & MODE_CROSS_FAMILY)
+		hop_change_family(context, scratch);
+	else if (scratch->rewrite.tunnel.family && scratch->rewrite.hop.mtu)
 		scratch->rewrite.hop.mtu -= tunnel_overhead(scratch->rewrite.tunnel);
-	return 0;
 }
 
 /* Sets the next hop for a client's packet, from the target's cached hop if that is fresh. */
@@ -255,8 +262,7 @@ static __always_inline void route_to_target(hook_context *context, struct scratc
 			counters->hop_arrival = scratch->packet.interface;
 		}
 	}
-	if (scratch->rewrite.mode & (MODE_DSR | MODE_CROSS_FAMILY))
-		hop_leave_room(context, scratch);
+	hop_leave_room(context, scratch);
 }
 
 /*
@@ -335,7 +341,7 @@ static __always_inline void route_to_client(hook_context *context, struct scratc
 		client_hop_store(flow, word, hop, settings);
 	}
 	if (scratch->rewrite.mode & MODE_CROSS_FAMILY)
-		hop_leave_room(context, scratch);
+		hop_change_family(context, scratch);
 }
 
 #endif
