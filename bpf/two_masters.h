@@ -7,7 +7,8 @@
  * A connection's requests and replies would then pass different nodes, which cannot replicate it to each other.
  *
  * So only the master that announced the address last answers. The other master drops the request. If the same
- * neighbour asks again, the announcing host has failed, and this host answers all requests from then on.
+ * neighbour asks again, this host assumes that the other one has failed, and answers until that host's next
+ * announcement.
  */
 #ifndef WEIR_TWO_MASTERS_H
 #define WEIR_TWO_MASTERS_H

@@ -164,7 +164,7 @@
 	/* A packet has no equivalent in the other address family (RFC 7915). */ \
 	X(UNTRANSLATABLE, 66, DROPPED, WARN, "Packets that cannot be translated between IPv4 and IPv6, such as fragmented datagrams without a UDP checksum.") \
 	/* An ARP request or a neighbour solicitation for an address that another host has announced, see two_masters.h. */ \
-	X(OTHER_MASTER, 67, DROPPED, HARMLESS, "Requests for this host’s MAC address, left to another host that has announced the same IP address. Check for two VRRP masters.")
+	X(OTHER_MASTER, 67, DROPPED, HARMLESS, "ARP or neighbor discovery requests that were dropped because another host has announced the same IP address. Check for two VRRP masters.")
 
 enum reason {
 #define ENUMERATOR(name, number, ...) REASON_##name = number,

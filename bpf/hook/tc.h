@@ -145,7 +145,7 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 	if (!scratch || !settings)
 		return STEP_DEFER;
 	packet = &scratch->packet;
-	/* Most packets have no obstacle in any mode, and are spared the call. */
+	/* Most packets have no obstacle in any mode, so skip the call for them. */
 	if (is_fragment(packet) || hop_obstacle(packet, &scratch->rewrite.hop))
 		obstacle = obstacle_of(context, packet, &scratch->rewrite);
 	scratch->obstacle = obstacle;

@@ -149,7 +149,7 @@ static __always_inline bool mode_apply(hook_context *context, struct scratch *sc
 
 	if (mode_keeps_addresses(scratch->rewrite.mode))
 		return !routed || mode_forward(context, scratch);
-	/* Tested here, because a call costs about 15 ns on processors that need return thunks. */
+	/* Check the mode first, because a call costs about 15 ns on processors that need return thunks. */
 	if (scratch->rewrite.mode & (MODE_SPLICED | MODE_PROXY | MODE_NO_TIMESTAMPS))
 		delta = mode_translate(context, scratch);
 	if (scratch->rewrite.mode & MODE_CROSS_FAMILY)

@@ -144,7 +144,7 @@ record NodeEvents(Site site, History history) {
             Node second = vrrp.backup();
             vrrp.claim(second);
             history.log(second + " takes the VIPs too");
-            // Only one side asks, because hosts that all receive the same two answers would all choose the same.
+            // Only one side asks, because hosts that all receive the same two answers would all choose the same master.
             site.network.flushNeighbourTables(site.scenario.seed() % 2 == 0);
             resolve = () -> vrrp.yieldTo(second);
         }
