@@ -65,13 +65,22 @@ static __always_inline struct target_counters *reachable_target(const struct pac
 	return counters;
 }
 
+/* Rewrites a packet, counts it for its target, and returns its verdict. */
+static __always_inline int translate_and_send(hook_context *context, const struct packet *packet,
+					      const struct flow *flow, const struct rewrite *rewrite,
+					      const struct hop *hop, struct target_counters *counters)
+{
+	return count_and_send(rewrite_packet(context, packet, rewrite, hop, 0), packet, flow, rewrite->direction, hop,
+			      counters);
+}
+
 static __always_inline int send_request(hook_context *context, const struct packet *packet,
 					const struct flow_entry *entry, struct target_counters *counters)
 {
 	struct rewrite rewrite;
 
 	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet->family, DIRECTION_FORWARD, MODE_NAT);
-	return translate_and_send(context, packet, &entry->flow, &rewrite, &counters->hop, 0, counters);
+	return translate_and_send(context, packet, &entry->flow, &rewrite, &counters->hop, counters);
 }
 
 static __always_inline int send_unchanged(hook_context *context, const struct packet *packet,
@@ -206,7 +215,7 @@ __noinline int forward_syn_ack(hook_context *context, struct flow_entry *entry)
 	entry->flow.seen = jiffies();
 	if (!write_if_unchanged(&read, entry))
 		return SLOW_PATH;
-	return translate_and_send(context, &packet, &entry->flow, &rewrite, &rewrite.hop, 0, counters);
+	return translate_and_send(context, &packet, &entry->flow, &rewrite, &rewrite.hop, counters);
 }
 
 __noinline int forward_ack(hook_context *context, struct flow_entry *entry)

@@ -51,6 +51,21 @@ struct established {
 	__u32 id;
 };
 
+/* Returns the bit of an IPv4 client's packet in settings.cross_family_listeners. */
+static __always_inline __u64 cross_family_bit(const struct packet *packet)
+{
+	return 1ULL << (bpf_ntohl(packet->key.destination[0]) + bpf_ntohs(packet->key.destination_port)) % 64;
+}
+
+/* Whether a packet probably belongs to an IPv4 client's flow to an IPv6 target, which is stored like an IPv6 flow. */
+static __always_inline bool may_cross_to_ipv6(const struct packet *packet, enum direction direction,
+					      const struct settings *settings)
+{
+	return packet->family == FAMILY_V4 && direction == DIRECTION_FORWARD &&
+	       unlikely(settings->cross_family_listeners) &&
+	       settings->cross_family_listeners & cross_family_bit(packet);
+}
+
 static __always_inline bool find_established(struct established *found, const struct packet *packet,
 					     enum direction direction, const struct settings *settings)
 {
@@ -66,7 +81,11 @@ static __always_inline bool find_established(struct established *found, const st
 		(forward ? wanted->vip | (__u64)wanted->vip_port << 32 : wanted->address | (__u64)wanted->port << 32) |
 		(__u64)wanted->protocol << 48 | (__u64)wanted->family << 56;
 	found->word = key.word;
-	found->flow = flow_find_established(&entry.home, &key, direction, packet->family, &found->id);
+	if (unlikely(may_cross_to_ipv6(packet, direction, settings)))
+		found->flow = flow_find_established(&entry.home, &key, direction, FAMILY_V4, FAMILY_V6, &found->id);
+	else
+		found->flow =
+			flow_find_established(&entry.home, &key, direction, packet->family, packet->family, &found->id);
 	if (!found->flow || packet->family == FAMILY_V4)
 		return found->flow;
 	/* For IPv6, the flow record holds each address XOR-folded to 32 bits. Compare the full addresses too. */
@@ -112,7 +131,9 @@ static __always_inline bool has_partial_checksum(hook_context *context, const st
 {
 	const __sum16 *check = checksum_of(context, packet);
 
-	return check && *check == checksum_pseudo(&packet->key, packet->bytes - (packet->transport - packet->network));
+	return check && checksum_folds_to(checksum_pseudo_sum(&packet->key,
+							      packet->bytes - (packet->transport - packet->network)),
+					  *check);
 }
 
 /*
@@ -149,13 +170,24 @@ static __always_inline int count_and_send(bool is_ready, const struct packet *pa
 	return xdp_send(packet, hop);
 }
 
-/* Rewrites a packet, counts it for its target, and returns its verdict. */
-static __always_inline int translate_and_send(hook_context *context, const struct packet *packet,
-					      const struct flow *flow, const struct rewrite *rewrite,
-					      const struct hop *hop, __u32 mode_delta, struct target_counters *counters)
+/*
+ * Does the work of rewrite_packet() with a single bounds check. The packet must come from parse_plain_family(), so that
+ * all offsets are compile-time constants.
+ */
+static __always_inline bool rewrite_plain_packet(hook_context *context, const struct packet *packet,
+						 const struct rewrite *rewrite, const struct hop *hop, __u32 mode_delta)
 {
-	return count_and_send(rewrite_packet(context, packet, rewrite, hop, mode_delta), packet, flow,
-			      rewrite->direction, hop, counters);
+	const __u32 transport = ETH_HLEN + ip_header_length(packet->family);
+	void *frame = packet_at(context, 0, transport + sizeof(struct tcphdr));
+
+	if (!frame)
+		return false;
+	macs_write(frame, hop);
+	addresses_write(context, frame + ETH_HLEN, packet->family, &rewrite->source, &rewrite->destination, true);
+	ports_write(frame + transport, &rewrite->source, &rewrite->destination);
+	checksum_write(frame + transport + checksum_offset(packet->key.protocol), packet,
+		       rewrite_address_delta(rewrite) + rewrite_port_delta(rewrite) + mode_delta);
+	return true;
 }
 
 /* Selects the handshake function for a packet that has SYN, FIN or RST set, or that has no established flow. */
@@ -219,16 +251,20 @@ static __always_inline int forward_found(hook_context *context, const struct pac
 	if (mode & MODE_CROSS_FAMILY)
 		return count_and_send(rewrite_to_other_family(context, packet, &rewrite, hop, mode_delta), packet,
 				      found->flow, direction, hop, counters);
-	return translate_and_send(context, packet, found->flow, &rewrite, hop, mode_delta, counters);
+	return count_and_send(rewrite_plain_packet(context, packet, &rewrite, hop, mode_delta), packet, found->flow,
+			      direction, hop, counters);
 }
 
 static __always_inline int forward_full_nat(hook_context *context, const struct packet *packet,
 					    const struct established *found, enum direction direction,
 					    const struct settings *settings)
 {
-	if (unlikely(found->flow->mode & MODE_CROSS_FAMILY))
-		return forward_found(context, packet, found, direction, MODE_FULL_NAT | MODE_CROSS_FAMILY, settings);
-	return forward_found(context, packet, found, direction, MODE_FULL_NAT, settings);
+	if (likely(!(found->flow->mode & MODE_CROSS_FAMILY)))
+		return forward_found(context, packet, found, direction, MODE_FULL_NAT, settings);
+	if (packet->family == FAMILY_V4 && direction == DIRECTION_FORWARD &&
+	    unlikely(!(settings->cross_family_listeners & cross_family_bit(packet))))
+		((struct settings *)settings)->cross_family_listeners |= cross_family_bit(packet);
+	return forward_found(context, packet, found, direction, MODE_FULL_NAT | MODE_CROSS_FAMILY, settings);
 }
 
 static __always_inline int forward_established(hook_context *context, const struct packet *packet,

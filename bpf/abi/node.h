@@ -158,8 +158,13 @@ struct settings {
 	 * port % 64 == n. The data path sets the bits itself. A stale bit costs only a lookup of the listener.
 	 */
 	__u64 datagram_ports;
+	/*
+	 * Another such hint. A bit is set if an IPv4 listener that hashes to it has forwarded to an IPv6 target, see
+	 * cross_family_bit(). A wrong bit costs only some more comparisons in the flow table.
+	 */
+	__u64 cross_family_listeners;
 };
-WEIR_ASSERT_SIZE(struct settings, 304);
+WEIR_ASSERT_SIZE(struct settings, 312);
 
 /*
  * The state of the queue in which IP fragments wait for their datagram's first fragment. The queue is a veth pair, see

@@ -174,30 +174,33 @@ static __always_inline struct flow *match_established(struct flow *flow, const s
  * selects, then the adjacent position, and then up to two positions whose hash tag matches. NULL does not prove that
  * the flow is absent, so the caller must then use the general lookup. For IPv6, the caller must also compare the full
  * addresses, because this function compares only 32 bits of each address.
+ *
+ * "expected" is the record_family() that the flow probably has. It decides which positions are tried first.
  */
 static __always_inline struct flow *flow_find_established(const struct flow_home *home,
 							  const struct established_key *key, enum direction direction,
-							  enum family family, __u32 *id)
+							  enum family family, enum family expected, __u32 *id)
 {
 	struct flow_bucket *bucket = bucket_find(home->bucket);
-	__u64 way = family == FAMILY_V6 ? pair_of(home->way) : way_of(home->way), ways;
 	struct flow *flow;
+	__u64 way, ways;
 
 	if (!bucket)
 		return NULL;
-	if (family == FAMILY_V6) /* prefetch the second cache line, so that both cache misses overlap */
+	way = expected == FAMILY_V6 ? pair_of(home->way) : way_of(home->way);
+	if (expected == FAMILY_V6) /* prefetch the second cache line, so that both cache misses overlap */
 		(void)READ_ONCE(bucket->flows[way + 1].client);
 	flow = match_established(&bucket->flows[way], key, direction);
 	if (!flow && same_client(flow_word(&bucket->flows[way]), key->word))
 		return NULL; /* same client, so this is probably the right flow, but it is not established */
 	if (!flow) {
-		way = second_way(way, family);
+		way = second_way(way, expected);
 		/*
 		 * Prefetch the bucket's hash tags for the search below. IPv6 flows need that search more often than
 		 * IPv4 flows, because they are more often stored outside the two positions that are tried first.
 		 */
-		if (family == FAMILY_V6)
-			bucket_prefetch(bucket, way, family);
+		if (expected == FAMILY_V6)
+			bucket_prefetch(bucket, way, FAMILY_V6);
 		flow = match_established(&bucket->flows[way], key, direction);
 	}
 	ways = flow ? 0 : tagged_ways(bucket, home->tag);

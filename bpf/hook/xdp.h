@@ -65,20 +65,26 @@ static __always_inline __sum16 *checksum_of(hook_context *context, const struct 
 	return packet_at(context, packet->transport + checksum_offset(packet->key.protocol), sizeof(__sum16));
 }
 
+/* Applies a delta to the TCP or UDP checksum at "check". */
+static __always_inline void checksum_write(__sum16 *check, const struct packet *packet, __u32 delta)
+{
+	__u16 fixed;
+
+	if (unlikely(!*check) && is_udp(packet))
+		return;
+	fixed = checksum_apply(*check, delta);
+	/* In UDP 0 means "no checksum", so a sum of 0 is sent as 0xffff (RFC 768). TCP accepts both. */
+	*check = fixed ? fixed : 0xffff;
+}
+
 static __always_inline bool hook_fix_checksum(hook_context *context, const struct packet *packet, __u32 address_delta,
 					      __u32 header_delta)
 {
 	__sum16 *check = checksum_of(context, packet);
-	__u16 fixed;
 
-	if (!check)
-		return false;
-	if (!*check && is_udp(packet))
-		return true;
-	fixed = checksum_apply(*check, address_delta + header_delta);
-	/* In UDP 0 means "no checksum", so a sum of 0 is sent as 0xffff (RFC 768). TCP accepts both. */
-	*check = fixed ? fixed : 0xffff;
-	return true;
+	if (check)
+		checksum_write(check, packet, address_delta + header_delta);
+	return check;
 }
 
 /* Does nothing at XDP, because only socket buffers have a checksum of the whole packet. */

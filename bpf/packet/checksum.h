@@ -27,6 +27,17 @@ static __always_inline __u16 checksum_fold(__u64 sum)
 }
 
 /*
+ * Whether checksum_fold() would return "value", or the other form of zero. Folding keeps the remainder modulo 0xffff,
+ * and a multiplication by the divisor's inverse tests for divisibility in fewer instructions than folding needs.
+ */
+static __always_inline bool checksum_folds_to(__u64 sum, __u16 value)
+{
+	const __u64 inverse = 0xfffefffefffeffffULL; /* inverse * 0xffff == 1, modulo 2^64 */
+
+	return ((sum + (__u16)~value) * inverse) >> 48 == 0;
+}
+
+/*
  * Returns the checksum delta for replacing an address of 1 or 4 words. The result is folded to 20 bits, so that several
  * deltas can be added without overflow.
  */
@@ -47,17 +58,22 @@ static __always_inline __u32 checksum_offset(__u8 protocol)
 }
 
 /*
- * Returns the sum of the TCP or UDP pseudo header. The code works for both families, because the unused words of an
+ * Returns the unfolded sum of the TCP or UDP pseudo header. The code works for both families, because the unused words of an
  * IPv4 address are zero.
  */
-static __always_inline __u16 checksum_pseudo(const struct flow_key *key, __u32 length)
+static __always_inline __u64 checksum_pseudo_sum(const struct flow_key *key, __u32 length)
 {
 	__u64 sum = (__u64)bpf_htons(key->protocol) + bpf_htons(length);
 
 #pragma unroll
 	for (int i = 0; i < 4; i++)
 		sum += (__u64)key->source[i] + key->destination[i];
-	return checksum_fold(sum);
+	return sum;
+}
+
+static __always_inline __u16 checksum_pseudo(const struct flow_key *key, __u32 length)
+{
+	return checksum_fold(checksum_pseudo_sum(key, length));
 }
 
 /* Applies a delta, or the sum of a few deltas, to a checksum: HC' = ~(~HC + delta), as in RFC 1624. */

@@ -51,16 +51,14 @@ static __always_inline __u32 tunnel_overhead(struct tunnel tunnel)
 	return tunnel.family ? ip_header_length(tunnel.family) + (tunnel.port ? sizeof(struct udphdr) : 0) : 0;
 }
 
-/* Writes the addresses into the IP header at an offset. Also decrements the TTL of a routed packet. */
-static __always_inline bool rewrite_network(hook_context *context, __u8 family, __u32 offset,
+/* Writes the addresses into an IP header. Also decrements the TTL of a routed packet. */
+static __always_inline void addresses_write(hook_context *context, void *header, __u8 family,
 					    const struct end_rewrite *source, const struct end_rewrite *destination,
 					    bool routed)
 {
 	if (family == FAMILY_V4) {
-		struct iphdr *ip = packet_at(context, offset, sizeof(*ip));
+		struct iphdr *ip = header;
 
-		if (!ip)
-			return false;
 		if (source->changes)
 			ip->saddr = source->address[0];
 		if (destination->changes)
@@ -69,10 +67,8 @@ static __always_inline bool rewrite_network(hook_context *context, __u8 family, 
 		ip->check = checksum_apply(ip->check, source->address_delta + destination->address_delta +
 							      (routed ? TTL_DELTA : 0));
 	} else {
-		struct ipv6hdr *ip = packet_at(context, offset, sizeof(*ip));
+		struct ipv6hdr *ip = header;
 
-		if (!ip)
-			return false;
 		if (source->changes)
 			__builtin_memcpy(&ip->saddr, source->address, sizeof(ip->saddr));
 		if (destination->changes)
@@ -81,33 +77,61 @@ static __always_inline bool rewrite_network(hook_context *context, __u8 family, 
 		if (routed)
 			hook_update_checksum(context, HOP_LIMIT_DELTA);
 	}
-	return true;
 }
 
-/* Writes the ports into the TCP or UDP header at an offset. Both protocols have their ports at the same position. */
+/* Writes the ports into a TCP or UDP header. Both protocols have their ports at the same position. */
+static __always_inline void ports_write(struct udphdr *ports, const struct end_rewrite *source,
+					const struct end_rewrite *destination)
+{
+	if (source->changes)
+		ports->source = source->port;
+	if (destination->changes)
+		ports->dest = destination->port;
+}
+
+static __always_inline void macs_write(struct ethhdr *ethernet, const struct hop *hop)
+{
+	/* Copy both MACs as words, because the members of a packed header would be copied byte by byte. */
+	__builtin_memcpy((__u32 *)ethernet, (const __u32 *)hop->destination_mac, 2 * ETH_ALEN);
+}
+
+/* The next three functions find a header in the packet and rewrite it. They return false if it is out of bounds. */
+
+static __always_inline bool rewrite_network(hook_context *context, __u8 family, __u32 offset,
+					    const struct end_rewrite *source, const struct end_rewrite *destination,
+					    bool routed)
+{
+	void *header;
+
+	if (family == FAMILY_V4) { /* each branch has its own bounds check, which the verifier can follow */
+		header = packet_at(context, offset, sizeof(struct iphdr));
+		if (header)
+			addresses_write(context, header, FAMILY_V4, source, destination, routed);
+	} else {
+		header = packet_at(context, offset, sizeof(struct ipv6hdr));
+		if (header)
+			addresses_write(context, header, FAMILY_V6, source, destination, routed);
+	}
+	return header;
+}
+
 static __always_inline bool rewrite_ports(hook_context *context, __u32 offset, const struct end_rewrite *source,
 					  const struct end_rewrite *destination)
 {
 	struct udphdr *ports = packet_at(context, offset, sizeof(*ports));
 
-	if (!ports)
-		return false;
-	if (source->changes)
-		ports->source = source->port;
-	if (destination->changes)
-		ports->dest = destination->port;
-	return true;
+	if (ports)
+		ports_write(ports, source, destination);
+	return ports;
 }
 
 static __always_inline bool rewrite_macs(hook_context *context, const struct hop *hop)
 {
 	struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet));
 
-	if (!ethernet)
-		return false;
-	/* Copy both MACs as words, because the members of a packed header would be copied byte by byte. */
-	__builtin_memcpy((__u32 *)ethernet, (const __u32 *)hop->destination_mac, 2 * ETH_ALEN);
-	return true;
+	if (ethernet)
+		macs_write(ethernet, hop);
+	return ethernet;
 }
 
 /*

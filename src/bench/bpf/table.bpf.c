@@ -170,7 +170,7 @@ __noinline int look_once(bool really)
 		walk->sum += home.bucket + home.tag + home.way + key.word;
 		return 0;
 	}
-	flow = flow_find_established(&home, &key, DIRECTION_FORWARD, entry->flow.family, &id);
+	flow = flow_find_established(&home, &key, DIRECTION_FORWARD, entry->flow.family, entry->flow.family, &id);
 	if (flow)
 		walk->sum += flow->target;
 	else

@@ -218,6 +218,6 @@ class AbiCheckTest {
      */
     @Test
     void abi_hash_is_unchanged() {
-        assertThat(AbiCheck.hash()).isEqualTo("e872b268d14a");
+        assertThat(AbiCheck.hash()).isEqualTo("2e07fe2c86c3");
     }
 }
