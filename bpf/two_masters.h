@@ -16,10 +16,13 @@
 #include "packet/interface.h"
 #include "packet/parse.h"
 
+#define ANNOUNCEMENT_SECONDS 60 /* for how long another host's announcement counts */
+
 #define ARP_REQUEST bpf_htons(1)
 #define NEIGHBOUR_SOLICITATION 135
 #define NEIGHBOUR_ADVERTISEMENT 136
 #define NEIGHBOUR_HOP_LIMIT 255 /* proves that the message comes from this link (RFC 4861 section 7.1) */
+#define NEIGHBOUR_OVERRIDE bpf_htonl(1 << 29) /* without this flag, neighbours keep the MAC that they know */
 
 /* An ARP message for IPv4 on Ethernet (RFC 826). */
 struct arp_message {
@@ -56,38 +59,89 @@ static __always_inline enum resolution read_arp(hook_context *context, struct ow
 	address->address[0] = arp->target;
 	if (arp->sender == arp->target)
 		return RESOLUTION_ANNOUNCEMENT;
-	return arp->operation == ARP_REQUEST ? RESOLUTION_REQUEST : RESOLUTION_NONE;
+	return arp->operation == ARP_REQUEST && arp->sender ? RESOLUTION_REQUEST : RESOLUTION_NONE;
 }
 
 static __always_inline enum resolution read_neighbour_discovery(hook_context *context, const struct packet *packet,
 								struct own_address *address)
 {
 	const struct neighbour_message *message = packet_at(context, packet->transport, sizeof(*message));
+	const __be32 unspecified[4] = {};
 
-	if (!message || packet->key.protocol != IPPROTO_ICMPV6 || packet->ttl != NEIGHBOUR_HOP_LIMIT ||
-	    is_fragment(packet))
+	if (!message || packet->family != FAMILY_V6 || packet->key.protocol != IPPROTO_ICMPV6 ||
+	    packet->ttl != NEIGHBOUR_HOP_LIMIT || is_fragment(packet) || same_address(packet->key.source, unspecified))
 		return RESOLUTION_NONE;
 	address->family = FAMILY_V6;
 	__builtin_memcpy(address->address, message->target, sizeof(address->address));
 	if (message->icmp.type == NEIGHBOUR_ADVERTISEMENT)
-		return RESOLUTION_ANNOUNCEMENT;
+		return packet->egress || message->icmp.rest & NEIGHBOUR_OVERRIDE ? RESOLUTION_ANNOUNCEMENT :
+										   RESOLUTION_NONE;
 	return message->icmp.type == NEIGHBOUR_SOLICITATION ? RESOLUTION_REQUEST : RESOLUTION_NONE;
+}
+
+static __always_inline void set_origin(struct announcement_key *key, __u32 interface, const __u8 *mac)
+{
+	key->interface = interface;
+	__builtin_memcpy(key->mac, mac, ETH_ALEN);
+}
+
+static __always_inline void note_announcement(const struct packet *packet, const struct ethhdr *ethernet,
+					      struct announcement_key *key)
+{
+	const __u8 no_mac[ETH_ALEN] = {};
+	const __u32 now = jiffies();
+
+	/* Remember this host's own announcements, because they also arrive on its other interfaces in the same network. */
+	set_origin(key, 0, ethernet->h_source);
+	if (packet->egress) {
+		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
+		set_origin(key, packet->interface, no_mac);
+		bpf_map_delete_elem(&announcements, key);
+		return;
+	}
+	/* Masters that share a virtual MAC address give the same answer. */
+	if (bpf_map_lookup_elem(&announcements, key) ||
+	    is_local_mac(local_mac_key(ethernet->h_source, packet->interface)))
+		return;
+	set_origin(key, packet->interface, no_mac);
+	bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
+}
+
+/* Whether another host has announced the key's address, and this is the neighbour's first request since then. */
+static __always_inline bool is_first_request(const struct packet *packet, const struct ethhdr *ethernet,
+					     struct announcement_key *key, const struct settings *settings)
+{
+	const __u8 no_mac[ETH_ALEN] = {};
+	const __u32 *announced, *dropped;
+	__u32 time;
+
+	set_origin(key, packet->interface, no_mac);
+	announced = bpf_map_lookup_elem(&announcements, key);
+	if (!announced || jiffies() - *announced > ANNOUNCEMENT_SECONDS * settings->hz)
+		return false;
+	time = *announced;
+	set_origin(key, packet->interface, ethernet->h_source);
+	dropped = bpf_map_lookup_elem(&announcements, key);
+	if (!dropped || *dropped != time)
+		return !bpf_map_update_elem(&announcements, key, &time, BPF_ANY);
+	set_origin(key, packet->interface, no_mac);
+	bpf_map_delete_elem(&announcements, key);
+	return false;
 }
 
 /*
  * Whether a frame asks for an address of this host that another host has announced more recently. Also records the
  * announcements of both hosts, so it must see this host's own frames at egress too.
  *
- * Only broadcasts and multicasts count. A unicast request comes from a neighbour that already uses this host.
+ * Only broadcasts and multicasts count. A unicast request comes from a neighbour that already uses this host. A probe
+ * for a duplicate address, which has no source address, is always answered.
  */
 __noinline bool is_left_to_other_master(hook_context *context, struct packet *packet)
 {
 	const struct ethhdr *ethernet = packet_at(context, 0, sizeof(*ethernet));
 	const struct settings *settings = settings_find();
 	struct announcement_key key = {};
-	const __u32 *announced, *ignored;
 	enum resolution resolution;
-	__u32 time;
 
 	if (!packet || !ethernet || !settings || !settings->replicates || !(ethernet->h_dest[0] & 1) ||
 	    packet->flags & PACKET_VLAN)
@@ -95,28 +149,12 @@ __noinline bool is_left_to_other_master(hook_context *context, struct packet *pa
 	resolution = ethernet->h_proto == bpf_htons(ETH_P_ARP) ?
 			     read_arp(context, &key.address) :
 			     read_neighbour_discovery(context, packet, &key.address);
-	key.interface = packet->interface;
-	if (resolution == RESOLUTION_ANNOUNCEMENT && packet->egress)
-		bpf_map_delete_elem(&announcements, &key);
-	if (resolution == RESOLUTION_NONE || packet->egress || !bpf_map_lookup_elem(&own_addresses, &key.address))
+	/* The map own_addresses may not have a VIP yet when this host announces it. */
+	if (resolution == RESOLUTION_NONE || (!packet->egress && !bpf_map_lookup_elem(&own_addresses, &key.address)))
 		return false;
-	if (resolution == RESOLUTION_ANNOUNCEMENT) {
-		time = jiffies();
-		/* Masters that share a virtual MAC address give the same answer. */
-		if (!is_local_mac(local_mac_key(ethernet->h_source, packet->interface)))
-			bpf_map_update_elem(&announcements, &key, &time, BPF_ANY);
-		return false;
-	}
-	announced = bpf_map_lookup_elem(&announcements, &key);
-	if (!announced)
-		return false;
-	time = *announced;
-	__builtin_memcpy(key.neighbour, ethernet->h_source, ETH_ALEN);
-	ignored = bpf_map_lookup_elem(&announcements, &key);
-	if (!ignored || *ignored != time)
-		return !bpf_map_update_elem(&announcements, &key, &time, BPF_ANY);
-	__builtin_memset(key.neighbour, 0, ETH_ALEN);
-	bpf_map_delete_elem(&announcements, &key);
+	if (resolution == RESOLUTION_REQUEST)
+		return !packet->egress && is_first_request(packet, ethernet, &key, settings);
+	note_announcement(packet, ethernet, &key);
 	return false;
 }
 

@@ -159,7 +159,7 @@ struct {
 	__type(value, __u64);
 } target_limits SEC(".maps");
 
-/* When another host last announced an address of this host, in jiffies. See two_masters.h. Writer: data path. */
+/* When this host's addresses were announced, in jiffies. See two_masters.h. Writer: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 4096);

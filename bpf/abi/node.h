@@ -62,11 +62,17 @@ struct own_address {
 };
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
-/* An address of this host that another host has announced on an interface, see two_masters.h. */
+/*
+ * A key of the map "announcements", see two_masters.h. There are three kinds:
+ *
+ * - With only the interface: another host has announced the address there.
+ * - With the interface and a MAC: the request of the neighbour with that MAC was dropped.
+ * - With only a MAC: this host has announced the address from that MAC.
+ */
 struct announcement_key {
 	struct own_address address;
 	__u32 interface;
-	__u8 neighbour[6]; /* all zero for the announcement itself, or the MAC of a neighbour whose request was dropped */
+	__u8 mac[6];
 	__u16 pad;
 };
 WEIR_ASSERT_SIZE(struct announcement_key, 32);

@@ -5,10 +5,12 @@ import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.OWN_TARGET;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.THIRD_TARGET;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.Reason;
 import io.weir.dataplane.maps.SettingsTable;
+import io.weir.linux.bpf.BpfMap;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import java.nio.ByteBuffer;
@@ -22,10 +24,15 @@ final class TwoMastersRows {
     private static final Mac OTHER_MASTER = THIRD_TARGET.mac();
     private static final Mac OWN_MAC = Side.CLIENTS.mac();
 
+    private static final int SOLICITATION = 135;
+    private static final int ADVERTISEMENT = 136;
+    private static final int OVERRIDE = 1 << 29;
+
     private TwoMastersRows() {}
 
     static List<Row> all() {
         return Stream.of(
+                        List.of(withoutOverride()),
                         dropping(
                                 "after another master's announcement, each neighbour's request is left to it", link -> {
                                     link.passes(link.request(TARGET));
@@ -45,7 +52,7 @@ final class TwoMastersRows {
                             link.sends(link.announcement(OWN_MAC));
                             link.passes(link.request(OTHER_TARGET));
                         }),
-                        dropping("a request that this host sends is no announcement", link -> {
+                        dropping("a request that this host sends does not count as an announcement", link -> {
                             link.passes(link.announcement(OTHER_MASTER));
                             link.sends(link.request(TARGET));
                             link.drops(link.request(TARGET));
@@ -56,11 +63,29 @@ final class TwoMastersRows {
                             new Link(link.story, Side.SERVERS).passes(link.request(TARGET));
                             link.drops(link.request(TARGET));
                         }),
+                        dropping("a probe for a duplicate address is always answered", link -> {
+                            link.passes(link.announcement(OTHER_MASTER));
+                            link.passes(link.probe(TARGET));
+                            link.drops(link.request(TARGET));
+                        }),
+                        dropping("another master's announcement counts for a minute", link -> {
+                            link.passes(link.announcement(OTHER_MASTER));
+                            link.ageAnnouncements(50);
+                            link.drops(link.request(TARGET));
+                            link.ageAnnouncements(11);
+                            link.passes(link.request(OTHER_TARGET));
+                        }),
+                        passing("this host's announcement does not count on its other interfaces", link -> {
+                            Link other = new Link(link.story, Side.SERVERS);
+                            link.sends(link.announcement(OWN_MAC));
+                            other.passes(link.announcement(OWN_MAC));
+                            other.passes(link.request(TARGET));
+                        }),
                         passing("requests are answered after an announcement from a shared virtual MAC", link -> {
                             link.passes(link.announcement(OWN_MAC));
                             link.passes(link.request(TARGET));
                         }),
-                        passing("a neighbour's answer to a request is no announcement", link -> {
+                        passing("a unicast reply does not count as an announcement", link -> {
                             link.passes(link.message(true, OWN_MAC, OTHER_MASTER, OWN_TARGET, OWN_TARGET));
                             link.passes(link.request(TARGET));
                         }),
@@ -68,13 +93,26 @@ final class TwoMastersRows {
                             link.passes(link.message(true, link.everyone(), OTHER_MASTER, TARGET, TARGET));
                             link.passes(link.message(false, link.everyone(), OTHER_TARGET.mac(), OTHER_TARGET, TARGET));
                         }),
-                        passing("a node without a cluster answers every request", link -> {
+                        passing("a node that does not replicate connections passes every request", link -> {
                             link.setClustered(false);
                             link.passes(link.announcement(OTHER_MASTER));
                             link.passes(link.request(TARGET));
                         }))
                 .flatMap(List::stream)
                 .toList();
+    }
+
+    private static Row withoutOverride() {
+        return rows("an advertisement without the Override flag does not count as an announcement", link -> {
+                    link.passes(link.discovery(ADVERTISEMENT, 0, OWN_TARGET, OWN_TARGET)
+                            .with(link.everyone(), OTHER_MASTER)
+                            .frame());
+                    link.passes(link.request(TARGET));
+                })
+                .stream()
+                .filter(row -> row.families().contains(Family.V6))
+                .findAny()
+                .orElseThrow();
     }
 
     private static List<Row> dropping(String sentence, Consumer<Link> steps) {
@@ -112,6 +150,11 @@ final class TwoMastersRows {
             }
         }
 
+        void ageAnnouncements(int seconds) {
+            BpfMap map = story.path().objects().map(MapShape.ANNOUNCEMENTS);
+            map.forEach((key, time) -> map.put(key, BpfMap.word(time.get(JAVA_INT, 0) - seconds * Setup.HZ)));
+        }
+
         void passes(byte[] frame) {
             story.at(story.hook(), side, frame).withWrongChecksums().passed(passedReason(story.family()));
         }
@@ -132,13 +175,23 @@ final class TwoMastersRows {
             return message(false, everyone(), neighbour.mac(), neighbour, OWN_TARGET);
         }
 
+        /** Returns a request without a source address. */
+        byte[] probe(Role neighbour) {
+            if (story.v4()) {
+                return ByteBuffer.wrap(request(neighbour)).putInt(28, 0).array();
+            }
+            return discovery(SOLICITATION, 0, neighbour, OWN_TARGET)
+                    .outOf(IpAddress.parse("::"), 0)
+                    .with(everyone(), neighbour.mac())
+                    .frame();
+        }
+
         byte[] announcement(Mac from) {
             return message(true, everyone(), from, OWN_TARGET, OWN_TARGET);
         }
 
         /** Returns a request for the address of {@code subject}, or an answer that names its MAC address. */
         byte[] message(boolean isAnswer, Mac to, Mac from, Role sender, Role subject) {
-            byte[] address = subject.address(story.family()).bytes();
             if (story.v4()) {
                 return ByteBuffer.allocate(42)
                         .put(to.bytes())
@@ -147,15 +200,20 @@ final class TwoMastersRows {
                         .put(from.bytes())
                         .put(sender.address(Family.V4).bytes())
                         .put(Mac.NONE.bytes())
-                        .put(address)
+                        .put(subject.address(Family.V4).bytes())
                         .array();
             }
-            Transport icmp = new Transport.Icmp(Family.V6, isAnswer ? 136 : 135, 0, 0, address);
-            return Packet.between(Family.V6, sender, subject, icmp)
-                    .toward(IpAddress.parse("ff02::1"), 0)
-                    .withHops(255)
+            return discovery(isAnswer ? ADVERTISEMENT : SOLICITATION, isAnswer ? OVERRIDE : 0, sender, subject)
                     .with(to, from)
                     .frame();
+        }
+
+        Packet discovery(int type, int flags, Role sender, Role subject) {
+            Transport icmp = new Transport.Icmp(
+                    Family.V6, type, 0, flags, subject.address(Family.V6).bytes());
+            return Packet.between(Family.V6, sender, subject, icmp)
+                    .toward(IpAddress.parse("ff02::1"), 0)
+                    .withHops(255);
         }
     }
 }

@@ -218,6 +218,6 @@ class AbiCheckTest {
      */
     @Test
     void abi_hash_is_unchanged() {
-        assertThat(AbiCheck.hash()).isEqualTo("2e07fe2c86c3");
+        assertThat(AbiCheck.hash()).isEqualTo("fe2e9974376f");
     }
 }
