@@ -2,23 +2,43 @@
 package io.weir.testing;
 
 import io.weir.cli.PinnedNode;
+import io.weir.cli.commands.Cli;
 import io.weir.cli.local.LocalServices;
 import io.weir.linux.NetworkNamespace;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Path;
+import java.util.concurrent.Callable;
 import java.util.function.Function;
 
-/**
- * Runs the code behind the commands that take {@code --pin-path} in the test's own process. This saves the start of a
- * JVM when a test only polls, prepares or cleans up.
- */
+/** Runs weir's commands in the test's own process, which saves the start of a JVM. */
 public final class DirectCommands {
 
     private DirectCommands() {}
 
-    /** Runs a command in the node's network namespace, and returns its result. */
+    /** The exit status of a command line, and what it wrote to stdout and stderr. */
+    public record Result(int status, String output, String errors) {}
+
+    /**
+     * Runs a command line in a network namespace. Start a process instead if the command needs signals, a terminal, its
+     * own environment or another user, or if the test reads its log messages.
+     */
+    public static Result commandLine(Path namespace, String... arguments) {
+        StringWriter output = new StringWriter();
+        StringWriter errors = new StringWriter();
+        Cli cli = new Cli(new LocalServices(), new PrintWriter(output), new PrintWriter(errors));
+        int status = in(namespace, () -> cli.run(arguments));
+        return new Result(status, output.toString(), errors.toString());
+    }
+
+    /** Runs the code behind a command that takes {@code --pin-path} in the node's network namespace. */
     public static <T> T run(Path namespace, Path pins, Function<PinnedNode, T> command) {
+        return in(namespace, () -> command.apply(new LocalServices().pinned(pins)));
+    }
+
+    private static <T> T in(Path namespace, Callable<T> work) {
         try {
-            return NetworkNamespace.run(namespace, () -> command.apply(new LocalServices().pinned(pins)));
+            return NetworkNamespace.run(namespace, work);
         } catch (RuntimeException failed) {
             throw failed;
         } catch (Exception failed) {
