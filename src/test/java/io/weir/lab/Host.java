@@ -1,6 +1,8 @@
 package io.weir.lab;
 
 import io.weir.linux.NetworkNamespace;
+import io.weir.testing.DirectCommands;
+import io.weir.testing.Namespaces;
 import io.weir.testing.Run;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,6 +16,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** A host of the lab: a network namespace. Programs run in it, and this process can open sockets in it. */
 public final class Host {
@@ -37,7 +40,7 @@ public final class Host {
             Host host = new Host(namespace, role, lab, NetworkNamespace.run(path(namespace), Host::threadHere));
             // Disable duplicate address detection. While it runs, the link-local address cannot be used for neighbour
             // discovery, so packets would be lost for a second.
-            host.run("sysctl -qw net.ipv6.conf.all.accept_dad=0 net.ipv6.conf.default.accept_dad=0");
+            host.sysctl("net.ipv6.conf.all.accept_dad=0", "net.ipv6.conf.default.accept_dad=0");
             return host;
         } catch (Exception failed) {
             throw new IllegalStateException("cannot enter " + namespace, failed);
@@ -116,22 +119,50 @@ public final class Host {
         return Run.command(words(List.of("sh", "-ec", line)).toArray(String[]::new));
     }
 
+    /** Runs commands of {@code ip}, such as "link set eth0 up", in one process. Each must succeed. */
+    public String ip(String... commands) {
+        return Run.withInput(String.join("\n", commands) + "\n", "ip", "-n", namespace, "-batch", "-");
+    }
+
+    /** Changes kernel settings, such as {@code net.ipv4.ip_forward=1}, without starting a process. */
+    public void sysctl(String... settings) {
+        Namespaces.sysctl(path(namespace), settings);
+    }
+
+    /** Runs a weir command line in the namespace, but inside the test's JVM. See {@link DirectCommands#commandLine}. */
+    Program.End weir(String... arguments) {
+        DirectCommands.Result result = DirectCommands.commandLine(path(namespace), arguments);
+        return new Program.End(
+                result.status(),
+                result.output().lines().toList(),
+                result.errors().lines().toList());
+    }
+
     /** Adds IPv4 or IPv6 addresses with prefix lengths to an interface, without duplicate address detection. */
     void address(String device, String... addresses) {
-        for (String address : addresses) {
-            run("ip addr add " + address + " dev " + device + (address.contains(":") ? " nodad" : ""));
-        }
+        ip(Stream.of(addresses)
+                .map(address -> "addr add " + address + " dev " + device + (address.contains(":") ? " nodad" : ""))
+                .toArray(String[]::new));
     }
 
     /** Adds a default route through each IPv4 or IPv6 gateway. */
     void defaultRoute(String... gateways) {
-        for (String gateway : gateways) {
-            route("default", gateway);
-        }
+        ip(Stream.of(gateways)
+                .map(gateway -> "route add " + (gateway.contains(":") ? "::/0" : "0.0.0.0/0") + " via " + gateway)
+                .toArray(String[]::new));
     }
 
     void route(String destination, String gateway) {
-        run("ip " + (gateway.contains(":") ? "-6" : "-4") + " route add " + destination + " via " + gateway);
+        Run.command(
+                "ip",
+                "-n",
+                namespace,
+                gateway.contains(":") ? "-6" : "-4",
+                "route",
+                "add",
+                destination,
+                "via",
+                gateway);
     }
 
     /** The number of established TCP sockets. */
@@ -141,7 +172,7 @@ public final class Host {
 
     /** The path MTU that the kernel has learned for an address; 1500 if it has learned none. */
     int pathMtu(String to) {
-        Matcher found = Pattern.compile(" mtu (?:lock )?(\\d+)").matcher(run("ip route get " + to));
+        Matcher found = Pattern.compile(" mtu (?:lock )?(\\d+)").matcher(ip("route get " + to));
         return found.find() ? Integer.parseInt(found.group(1)) : 1500;
     }
 
@@ -151,17 +182,17 @@ public final class Host {
 
     /** Opens sockets whose IPv4 packets never have the DF flag. Accepted connections inherit that. */
     <T> T withoutDontFragment(Callable<T> opening) {
-        run("sysctl -qw net.ipv4.ip_no_pmtu_disc=1");
+        sysctl("net.ipv4.ip_no_pmtu_disc=1");
         try {
             return beside(opening);
         } finally {
-            run("sysctl -qw net.ipv4.ip_no_pmtu_disc=0");
+            sysctl("net.ipv4.ip_no_pmtu_disc=0");
         }
     }
 
     /** Switches IP forwarding on. */
     void forward() {
-        run("sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1");
+        sysctl("net.ipv4.ip_forward=1", "net.ipv6.conf.all.forwarding=1");
     }
 
     void close() {

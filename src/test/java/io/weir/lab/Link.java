@@ -7,35 +7,25 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.UnaryOperator;
 
 /** A veth pair between two hosts. */
 public record Link(Host host, String device, Host other, String otherDevice) {
 
-    private static final String PASS = """
-            #include <linux/bpf.h>
-            #include <bpf/bpf_helpers.h>
-            SEC("xdp") int pass(struct xdp_md *context) { return XDP_PASS; }
-            """;
+    /** The XDP program that passes all frames. It is compiled once, at its first use. */
+    private static final class Pass {
+        static final byte[] OBJECT = Clang.object("""
+                #include <linux/bpf.h>
+                #include <bpf/bpf_helpers.h>
+                SEC("xdp") int pass(struct xdp_md *context) { return XDP_PASS; }
+                """);
+    }
 
     static Link make(Host host, String device, Host other, String otherDevice) {
-        Run.command(
-                "ip",
-                "-n",
-                host.namespace(),
-                "link",
-                "add",
-                device,
-                "type",
-                "veth",
-                "peer",
-                "name",
-                otherDevice,
-                "netns",
-                other.namespace());
-        Link link = new Link(host, device, other, otherDevice);
-        link.set("up");
-        return link;
+        host.ip(
+                "link add name " + device + " type veth peer name " + otherDevice + " netns " + other.namespace(),
+                "link set dev " + device + " up");
+        other.ip("link set dev " + otherDevice + " up");
+        return new Link(host, device, other, otherDevice);
     }
 
     /**
@@ -43,14 +33,12 @@ public record Link(Host host, String device, Host other, String otherDevice) {
      * frame leaves. GRO stays on at both ends, because a veth needs it to accept redirected frames.
      */
     public Link withoutOffloads() {
-        ends(end -> "ethtool -K " + end + " tx off tso off gso off gro on >/dev/null");
-        return this;
+        return offloads("tx off tso off gso off gro on");
     }
 
     /** Restores the default offloads of a veth pair. Neither end may run native XDP. */
     Link withOffloads() {
-        ends(end -> "ethtool -K " + end + " tx on tso on gso on gro off >/dev/null");
-        return this;
+        return offloads("tx on tso on gso on gro off");
     }
 
     /**
@@ -60,7 +48,7 @@ public record Link(Host host, String device, Host other, String otherDevice) {
     public Link takesFramesOfXdpTx() {
         Path program = host.lab().file("pass.o");
         try {
-            Files.write(program, Clang.object(PASS));
+            Files.write(program, Pass.OBJECT);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
@@ -73,11 +61,18 @@ public record Link(Host host, String device, Host other, String otherDevice) {
     }
 
     Link set(String what) {
-        ends(end -> "ip link set " + end + " " + what);
+        host.ip("link set " + device + " " + what);
+        other.ip("link set " + otherDevice + " " + what);
         return this;
     }
 
-    private void ends(UnaryOperator<String> line) {
-        List.of(host, other).forEach(end -> end.run(line.apply(end == host ? device : otherDevice)));
+    private Link offloads(String features) {
+        ethtool(host, device + " " + features);
+        ethtool(other, otherDevice + " " + features);
+        return this;
+    }
+
+    private static void ethtool(Host host, String arguments) {
+        Run.command(host.words(List.of(("ethtool -K " + arguments).split(" "))).toArray(String[]::new));
     }
 }

@@ -74,7 +74,7 @@ final class Office implements AutoCloseable {
 
     Office(XdpMode mode) {
         this.mode = mode;
-        fabric.run("ip link add fabric type bridge && ip link set fabric up");
+        fabric.ip("link add fabric type bridge", "link set fabric up");
         router.forward();
         plug(router, ROUTER);
         Link card = plug(balancer, BALANCER);
@@ -87,18 +87,19 @@ final class Office implements AutoCloseable {
         behind(router, new At("198.51.100.1", "2001:db8:1::1"), client, CLIENT);
         behind(router, new At("10.80.1.1", "fd80:1::1"), far, FAR);
         behind(balancer, CONTAINERS_GATEWAY, container, CONTAINER);
-        balancer.run("sysctl -qw net.ipv4.ip_forward=0 net.ipv4.conf.all.rp_filter=1");
+        balancer.sysctl("net.ipv4.ip_forward=0", "net.ipv4.conf.all.rp_filter=1");
         // Mark the addresses as deprecated, so that the host does not use them as the source of its own connections.
         for (At more : List.of(VIP, SPARE)) {
-            balancer.run("ip addr add %s/32 dev eth0; ip addr add %s/128 dev eth0 nodad preferred_lft 0"
-                    .formatted(more.v4(), more.v6()));
+            balancer.ip(
+                    "addr add " + more.v4() + "/32 dev eth0",
+                    "addr add " + more.v6() + "/128 dev eth0 nodad preferred_lft 0");
         }
     }
 
     /** Connects a host to the switch. */
     Link plug(Host host, At at) {
         Link link = cable(fabric, "p-" + host.role(), host);
-        fabric.run("ip link set p-" + host.role() + " master fabric");
+        fabric.ip("link set p-" + host.role() + " master fabric");
         host.address("eth0", at.v4() + "/24", at.v6() + "/64");
         return link;
     }

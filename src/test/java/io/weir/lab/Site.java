@@ -116,7 +116,7 @@ final class Site implements AutoCloseable {
     static Site oneArm(int servers, Frames frames) {
         Lab lab = new Lab();
         Host fabric = lab.host("switch");
-        fabric.run("ip link add fabric type bridge && ip link set fabric up");
+        fabric.ip("link add fabric type bridge", "link set fabric up");
         Host client = lab.host("client");
         Host balancer = balancer(lab);
         Link clientPort = port(lab, fabric, "p1", client, "eth0", frames);
@@ -152,7 +152,7 @@ final class Site implements AutoCloseable {
         Host balancer = lab.host("lb");
         balancer.forward();
         // In the one-arm topology, client and servers share a link, and the load balancer must not send ICMP redirects.
-        balancer.run("sysctl -qw net.ipv4.conf.all.send_redirects=0 net.ipv4.conf.default.send_redirects=0");
+        balancer.sysctl("net.ipv4.conf.all.send_redirects=0", "net.ipv4.conf.default.send_redirects=0");
         return balancer;
     }
 
@@ -175,7 +175,7 @@ final class Site implements AutoCloseable {
         if (frames == Frames.WHOLE) {
             link.withoutOffloads();
         }
-        fabric.run("ip link set " + port + " master fabric");
+        fabric.ip("link set " + port + " master fabric");
         return link;
     }
 

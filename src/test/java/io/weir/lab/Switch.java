@@ -12,7 +12,7 @@ final class Switch {
     Switch(Lab lab) {
         this.lab = lab;
         this.bridge = lab.host("switch");
-        bridge.run("ip link add fabric type bridge mcast_snooping 0 && ip link set fabric up");
+        bridge.ip("link add fabric type bridge mcast_snooping 0", "link set fabric up");
     }
 
     /** Creates a connected host with the address 192.0.2.{@code number}/24. */
@@ -31,7 +31,7 @@ final class Switch {
     Link connect(Host host, String... addresses) {
         String port = "p-" + host.role();
         Link link = lab.link(bridge, port, host, "eth0");
-        bridge.run("ip link set " + port + " master fabric");
+        bridge.ip("link set " + port + " master fabric");
         host.address("eth0", addresses);
         return link;
     }

@@ -82,10 +82,10 @@ final class Weir {
     /** Writes the file and runs {@code weir reload}. */
     Program.End reload(String text) {
         write(text);
-        return start(List.of(), "reload", "--pin-path", pins.toString()).end();
+        return command("reload", "--pin-path", pins.toString());
     }
 
-    /** Like {@link #reload}, but starts no process. The reload must succeed. */
+    /** Writes the file and reloads it. The reload must succeed. */
     void reconfigure(String text) {
         write(text);
         directly(PinnedNode::reload);
@@ -115,11 +115,23 @@ final class Weir {
         return start(List.of(), "run", "-c", config.toString());
     }
 
-    /** Runs a weir command against this node, and returns its output. */
+    /** Runs a weir command against this node, and returns its output. The command must succeed. */
     List<String> ask(String command, String... options) {
         List<String> words = new ArrayList<>(List.of(command, "--pin-path", pins.toString()));
         words.addAll(List.of(options));
-        return start(List.of(), words.toArray(String[]::new)).finish();
+        Program.End end = command(words.toArray(String[]::new));
+        if (end.status() != 0) {
+            throw new AssertionError("weir " + command + " failed: " + end);
+        }
+        return end.output();
+    }
+
+    /**
+     * Runs a command line on this host inside the test's JVM. With {@code -v} it starts a process, because that option
+     * changes the log level of the whole JVM.
+     */
+    Program.End command(String... arguments) {
+        return List.of(arguments).contains("-v") ? start(List.of(), arguments).end() : host.weir(arguments);
     }
 
     /** The output of {@code weir status} as JSON. */

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -43,10 +44,9 @@ public final class Leftovers {
      * namespaces.
      */
     public static void remove(String name) {
-        children(NAMESPACES).stream()
-                .map(Leftovers::name)
-                .filter(namespace -> isOf(namespace, name))
-                .forEach(Leftovers::removeNamespace);
+        removeNamespaces(children(NAMESPACES).stream()
+                .filter(namespace -> isOf(name(namespace), name))
+                .toList());
         for (Path directory : List.of(BPF, FILES)) {
             children(directory).stream().filter(path -> isOf(name(path), name)).forEach(Leftovers::removeTree);
         }
@@ -60,14 +60,30 @@ public final class Leftovers {
         return found.equals(name) || found.startsWith(name + "-");
     }
 
-    private static void removeNamespace(String namespace) {
-        // Kill the processes first, because they would keep the namespace alive.
-        Run.shell("ip netns pids " + namespace + " 2>/dev/null || true").lines().forEach(process -> {
-            Optional<ProcessHandle> handle = ProcessHandle.of(Long.parseLong(process.strip()));
-            handle.filter(found -> found.pid() != ProcessHandle.current().pid())
-                    .ifPresent(ProcessHandle::destroyForcibly);
-        });
-        Run.status("ip", "netns", "delete", namespace);
+    private static void removeNamespaces(List<Path> namespaces) {
+        if (namespaces.isEmpty()) {
+            return;
+        }
+        // Kill the processes first, because they would keep the namespaces alive.
+        List<Object> inodes =
+                namespaces.stream().flatMap(path -> inode(path).stream()).toList();
+        ProcessHandle.allProcesses()
+                .filter(process -> process.pid() != ProcessHandle.current().pid())
+                .filter(process -> inode(Path.of("/proc/" + process.pid() + "/ns/net"))
+                        .filter(inodes::contains)
+                        .isPresent())
+                .forEach(ProcessHandle::destroyForcibly);
+        Namespaces.delete(namespaces.stream().map(Leftovers::name).toList());
+    }
+
+    /** The device and inode of a file, which identify a namespace. Empty if the file is gone. */
+    private static Optional<Object> inode(Path path) {
+        try {
+            return Optional.of(
+                    Files.readAttributes(path, BasicFileAttributes.class).fileKey());
+        } catch (IOException gone) {
+            return Optional.empty();
+        }
     }
 
     private static String name(Path path) {

@@ -1,8 +1,12 @@
 package io.weir.testing;
 
+import io.weir.linux.NetworkNamespace;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /** The network namespaces of one test. All are removed at its end. */
 public final class Namespaces implements AutoCloseable {
@@ -26,7 +30,7 @@ public final class Namespaces implements AutoCloseable {
         Run.command("ip", "netns", "add", name);
         names.add(name);
         Run.command("ip", "-n", name, "link", "set", "lo", "up");
-        in(role, "echo 0 >/proc/sys/net/ipv4/ip_forward"); // a new namespace inherits this setting from the host
+        sysctl(path(role), "net.ipv4.ip_forward=0"); // a new namespace inherits this setting from the host
         return path(role);
     }
 
@@ -71,6 +75,28 @@ public final class Namespaces implements AutoCloseable {
 
     @Override
     public void close() {
-        names.reversed().forEach(name -> Run.status("ip", "netns", "delete", name));
+        delete(names.reversed());
+    }
+
+    /** Deletes namespaces with one process. Those that are already gone are skipped. */
+    static void delete(List<String> names) {
+        String commands =
+                names.stream().map(name -> "netns delete " + name + "\n").collect(Collectors.joining());
+        Run.statusWithInput(commands, "ip", "-force", "-batch", "-");
+    }
+
+    /** Changes settings of a namespace, such as {@code net.ipv4.ip_forward=1}, without starting a process. */
+    public static void sysctl(Path namespace, String... settings) {
+        try {
+            NetworkNamespace.run(namespace, () -> {
+                for (String setting : settings) {
+                    String[] parts = setting.split("=", 2);
+                    Files.writeString(Path.of("/proc/sys", parts[0].split("\\.")), parts[1], StandardOpenOption.WRITE);
+                }
+                return true;
+            });
+        } catch (Exception failed) {
+            throw new IllegalStateException("cannot set " + List.of(settings) + " in " + namespace, failed);
+        }
     }
 }

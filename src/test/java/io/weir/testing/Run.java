@@ -1,6 +1,7 @@
 package io.weir.testing;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -18,9 +19,15 @@ public final class Run {
 
     /** Runs a command that must succeed, and returns its output. */
     public static String command(String... words) {
-        Result result = run(words);
+        return withInput("", words);
+    }
+
+    /** Like {@link #command}, with a short text as the command's input. */
+    public static String withInput(String input, String... words) {
+        Result result = run(input, words);
         if (result.status() != 0) {
-            throw new IllegalStateException(String.join(" ", words) + " failed: " + result.output());
+            throw new IllegalStateException(
+                    (String.join(" ", words) + " " + input).strip() + " failed: " + result.output());
         }
         return result.output().replace(NAMESPACE_RACE, "");
     }
@@ -32,16 +39,23 @@ public final class Run {
 
     /** Runs a command and returns its exit status. */
     public static int status(String... words) {
-        return run(words).status();
+        return run("", words).status();
+    }
+
+    /** Like {@link #status}, with a short text as the command's input. */
+    static int statusWithInput(String input, String... words) {
+        return run(input, words).status();
     }
 
     private record Result(int status, String output) {}
 
-    private static Result run(String... words) {
+    private static Result run(String input, String... words) {
         try {
             Process process =
                     new ProcessBuilder(List.of(words)).redirectErrorStream(true).start();
-            process.getOutputStream().close();
+            try (OutputStream stream = process.getOutputStream()) {
+                stream.write(input.getBytes(StandardCharsets.UTF_8));
+            }
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             return new Result(process.waitFor(), output);
         } catch (IOException failed) {
