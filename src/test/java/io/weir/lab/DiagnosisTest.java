@@ -127,9 +127,9 @@ class DiagnosisTest extends TraceCases {
                 "web - denied 1");
         Await.until("the handshakes have timed out", () -> counts().size() == expected.size());
         assertThat(counts()).isEqualTo(expected);
-        assertThat(weir.start(List.of(), "status").finish())
+        assertThat(weir.startCommand("status").finish())
                 .anyMatch(line -> line.matches("lost +10.80.2.2:82 +unanswered +1"));
-        assertThat(weir.start(List.of(), "connections", "--failed", "--client", "192.0.2.12")
+        assertThat(weir.startCommand("connections", "--failed", "--client", "192.0.2.12")
                         .finish())
                 .hasSize(4)
                 .anyMatch(
@@ -317,7 +317,7 @@ class DiagnosisTest extends TraceCases {
         assertThat(explain(Site.CLIENT_V4, "94&sni=b.test").path("target").asText())
                 .isEqualTo("10.80.1.2:80");
         assertThat(explain(STRANGER + ":9", "80").path("target").isNull()).isTrue();
-        assertThat(weir.start(List.of(), "explain", STRANGER, "192.0.2.80:80").finish())
+        assertThat(weir.startCommand("explain", STRANGER, "192.0.2.80:80").finish())
                 .anyMatch(line -> line.matches("rule +:deny 192.0.2.11.*"))
                 .anyMatch(line -> line.matches("refused +denied: .*"));
     }
@@ -329,10 +329,10 @@ class DiagnosisTest extends TraceCases {
         datagrams.ask();
         String client = Site.CLIENT_V4 + ":" + datagrams.local().getPort();
 
-        assertThat(weir.start(List.of(), "explain", client, "192.0.2.80:91", "--udp")
+        assertThat(weir.startCommand("explain", client, "192.0.2.80:91", "--udp")
                         .finish())
                 .anyMatch(line -> line.matches("record .* on this node.*"));
-        assertThat(weir.start(List.of(), "explain", client, "192.0.2.80:87", "--sni", "a.shop.test", "--json")
+        assertThat(weir.startCommand("explain", client, "192.0.2.80:87", "--sni", "a.shop.test", "--json")
                         .finish())
                 .anyMatch(line -> line.matches(".*\"target\" ?: ?\"10.80.2.2:80\".*"));
     }
@@ -345,8 +345,10 @@ class DiagnosisTest extends TraceCases {
                 "it is the backup",
                 () -> console.get("status").findValuesAsText("role").contains("backup"));
 
-        for (String[] words : List.of(new String[] {"connections"}, new String[] {"top", "-n", "1"})) {
-            Program.End end = weir.start(List.of(), words).end();
+        // top gets its own process, because it would use the terminal of the test's JVM.
+        for (Program.End end : List.of(
+                weir.command("connections"),
+                weir.start(List.of(), "top", "-n", "1").end())) {
             assertThat(end.output() + " " + end.errors()).contains("the traffic is on the other node");
         }
         Files.writeString(site.lab().file("vrrp"), "INSTANCE \"clients\" MASTER 100\n", StandardOpenOption.WRITE);
@@ -398,6 +400,6 @@ class DiagnosisTest extends TraceCases {
     }
 
     private static Stream<String> log() {
-        return site.balancer().run("cat " + site.lab().file("access.log")).lines();
+        return site.lab().read("access.log").lines();
     }
 }

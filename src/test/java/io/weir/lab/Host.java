@@ -4,6 +4,7 @@ import io.weir.linux.NetworkNamespace;
 import io.weir.testing.DirectCommands;
 import io.weir.testing.Namespaces;
 import io.weir.testing.Run;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,10 +17,15 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** A host of the lab: a network namespace. Programs run in it, and this process can open sockets in it. */
 public final class Host {
+
+    // The states of TCP sockets, as /proc/net/tcp shows them.
+    private static final String ESTABLISHED = "01";
+    private static final String LISTEN = "0A";
 
     private final String namespace;
     private final String role;
@@ -138,6 +144,17 @@ public final class Host {
                 result.errors().lines().toList());
     }
 
+    /** Like {@link #weir}, but returns at once. The command is stopped when the lab closes. */
+    Program startWeir(String... arguments) {
+        return lab.closes(
+                Program.of(role + ": weir " + arguments[0], DirectCommands.start(path(namespace), arguments)));
+    }
+
+    /** Makes the host's clients use these ports, so that their connections match no flow of an earlier test. */
+    void usePorts(int first, int count) {
+        sysctl("net.ipv4.ip_local_port_range=" + first + " " + (first + count - 1));
+    }
+
     /** Adds IPv4 or IPv6 addresses with prefix lengths to an interface, without duplicate address detection. */
     void address(String device, String... addresses) {
         ip(Stream.of(addresses)
@@ -167,7 +184,52 @@ public final class Host {
 
     /** The number of established TCP sockets. */
     long established() {
-        return run("ss -Htn state established").lines().count();
+        return tcpSockets(ESTABLISHED).count();
+    }
+
+    /** Waits until TCP sockets listen on all these ports. */
+    void awaitListening(int... ports) {
+        List<Integer> wanted = IntStream.of(ports).boxed().toList();
+        Await.until(
+                role + " listens on " + wanted,
+                () -> tcpSockets(LISTEN).toList().containsAll(wanted));
+    }
+
+    /** The local port of each TCP socket in this state. */
+    private Stream<Integer> tcpSockets(String state) {
+        return netFiles("tcp", "tcp6").stream()
+                .map(line -> line.strip().split(" +", 5))
+                .filter(fields -> fields[3].equals(state))
+                .map(fields -> Integer.parseInt(fields[1].split(":")[1], 16));
+    }
+
+    /** Returns a counter of IPv4 or TCP. {@code name} is its name in nstat, such as TcpOutRsts. */
+    long counter(String name) {
+        List<String> lines = netFiles("snmp", "netstat");
+        for (int i = 0; i < lines.size(); i += 2) { // a line of names is followed by a line of values
+            String[] names = lines.get(i).split(":? ");
+            for (int column = 1; column < names.length; column++) {
+                if (name.equals(names[0] + names[column])) {
+                    return Long.parseLong(lines.get(i + 1).split(" ")[column]);
+                }
+            }
+        }
+        throw new IllegalArgumentException("there is no counter " + name);
+    }
+
+    /** The lines of these files of the host's /proc/net. */
+    private List<String> netFiles(String... names) {
+        try {
+            return NetworkNamespace.run(path(namespace), () -> {
+                List<String> lines = new ArrayList<>();
+                for (String name : names) {
+                    lines.addAll(Files.readAllLines(Path.of("/proc/thread-self/net", name)));
+                }
+                return lines;
+            });
+        } catch (Exception failed) {
+            throw new IllegalStateException(role + ": " + failed, failed);
+        }
     }
 
     /** The path MTU that the kernel has learned for an address; 1500 if it has learned none. */
@@ -177,7 +239,8 @@ public final class Host {
     }
 
     void forgetPathMtus() {
-        run("ip -4 route flush cache; ip -6 route flush cache");
+        sysctl("net.ipv4.route.flush=-1");
+        Run.command("ip", "-n", namespace, "-6", "route", "flush", "cache");
     }
 
     /** Opens sockets whose IPv4 packets never have the DF flag. Accepted connections inherit that. */

@@ -26,6 +26,8 @@ public final class Lab implements AutoCloseable {
     private final Path files;
     private final List<Host> hosts = new ArrayList<>();
     private final List<AutoCloseable> guests = new ArrayList<>();
+    private final List<AutoCloseable> kept = new ArrayList<>();
+    private final List<Link> links = new ArrayList<>();
 
     public Lab() {
         Leftovers.ofTheDead(PREFIX);
@@ -52,7 +54,13 @@ public final class Lab implements AutoCloseable {
 
     /** A cable between two hosts; both ends up. */
     public Link link(Host host, String device, Host other, String otherDevice) {
-        return Link.make(host, device, other, otherDevice);
+        Link link = Link.make(host, device, other, otherDevice);
+        links.add(link);
+        return link;
+    }
+
+    List<Link> links() {
+        return List.copyOf(links);
     }
 
     /** Returns a directory for BPF pins that belongs to this lab. */
@@ -73,6 +81,14 @@ public final class Lab implements AutoCloseable {
         }
     }
 
+    String read(String fileName) {
+        try {
+            return Files.readString(file(fileName));
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
     /** Writes {@link #KEY} to a file that only its owner can read. */
     Path writeKey(String fileName) {
         try {
@@ -86,6 +102,35 @@ public final class Lab implements AutoCloseable {
     public <T extends AutoCloseable> T closes(T guest) {
         guests.add(guest);
         return guest;
+    }
+
+    /** Exempts a registered resource from {@link #rollBack}. */
+    <T extends AutoCloseable> T keeps(T guest) {
+        kept.add(guest);
+        return guest;
+    }
+
+    /** How many resources of each kind the lab had at some time. */
+    record Checkpoint(int guests, int links, int hosts) {}
+
+    Checkpoint checkpoint() {
+        return new Checkpoint(guests.size(), links.size(), hosts.size());
+    }
+
+    /** Removes the programs, sockets, links and hosts that were added after the checkpoint. */
+    void rollBack(Checkpoint checkpoint) {
+        List<AutoCloseable> newGuests = guests.subList(checkpoint.guests(), guests.size());
+        newGuests.reversed().stream().filter(guest -> !kept.contains(guest)).forEach(Lab::end);
+        newGuests.retainAll(kept);
+        while (links.size() > checkpoint.links()) {
+            Link link = links.removeLast();
+            link.host().ip("link delete " + link.device());
+        }
+        while (hosts.size() > checkpoint.hosts()) {
+            Host host = hosts.removeLast();
+            host.close();
+            Leftovers.remove(host.namespace());
+        }
     }
 
     @Override

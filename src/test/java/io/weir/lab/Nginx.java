@@ -84,7 +84,7 @@ final class Nginx {
                 configuration.toString(),
                 "-e",
                 lab.file(name + ".start").toString());
-        Await.until("nginx listens", () -> host.run("ss -Hltn sport = :" + PORT).contains("LISTEN"));
+        host.awaitListening(PORT);
         return program;
     }
 

@@ -36,6 +36,10 @@ public final class Program implements AutoCloseable {
         return start(what, words, true);
     }
 
+    static Program of(String what, Process process) {
+        return new Program(what, process, true);
+    }
+
     /** Starts a process whose output the caller reads by {@link #bytes}. */
     static Program startForBytes(String what, List<String> words) {
         return start(what, words, false);

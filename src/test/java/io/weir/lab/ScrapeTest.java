@@ -40,9 +40,7 @@ class ScrapeTest {
     @Test
     void a_metrics_port_in_use_gives_a_one_line_error_and_leaves_nothing_behind() {
         Program other = site.balancer().start("nc", "-l", "127.0.0.1", "9090");
-        Await.until(
-                "the port is taken",
-                () -> site.balancer().run("ss -Hltn sport = :9090").contains("9090"));
+        site.balancer().awaitListening(9090);
 
         Program node = weir.begin(config(50, 50));
 

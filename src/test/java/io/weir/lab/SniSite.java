@@ -110,8 +110,7 @@ final class SniSite implements AutoCloseable {
 
     /** Returns the value of a host's TCP counter. {@code name} is the counter's name in nstat. */
     static long counted(Host host, String name) {
-        return Long.parseLong(
-                host.run("nstat -asz " + name + " | awk 'NR > 1 { print $2 }'").strip());
+        return host.counter(name);
     }
 
     @Override

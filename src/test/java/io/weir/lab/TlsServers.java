@@ -56,8 +56,7 @@ final class TlsServers {
         host.start("nginx", "-c", nginx.toString(), "-e", "stderr");
         Path haproxy = lab.write("tls-haproxy.cfg", HAPROXY + servers(HAPROXY_SERVER, COUNT / 2, COUNT, pem));
         host.start("haproxy", "-f", haproxy.toString());
-        String listening = "ss -Hltn sport ge :%d and sport lt :%d".formatted(FIRST_PORT, FIRST_PORT + COUNT);
-        Await.until("all servers listen", () -> host.run(listening).lines().count() == COUNT);
+        host.awaitListening(IntStream.range(FIRST_PORT, FIRST_PORT + COUNT).toArray());
         return pem;
     }
 

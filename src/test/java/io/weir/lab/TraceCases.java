@@ -84,10 +84,11 @@ abstract class TraceCases {
     @Test
     @Order(22)
     void only_one_rate_limited_trace_runs_at_a_time_and_killing_the_command_ends_it() {
-        Program first = weir.trace("--client", STRANGER);
+        weir.awaitNoTrace();
+        Program first = weir.start(List.of(), "trace", "--client", STRANGER);
+        first.await(line -> line.contains("tracing"));
         Path kept = site.lab().write("kept.pcapng", "earlier frames");
-        Program.End second =
-                weir.start(List.of(), "trace", "--pcap", kept.toString()).end();
+        Program.End second = weir.command("trace", "--pcap", kept.toString());
         assertThat(kept).hasContent("earlier frames");
         assertThat(second.errors().toString()).contains("another trace is running");
         assertThat(Crowd.ask(200, () -> Conversation.tcp(site.client(), Site.VIP_V4, 80)))
@@ -111,10 +112,7 @@ abstract class TraceCases {
     @Test
     @Order(23)
     void tracing_an_unknown_target_or_a_removed_proxy_ends_with_an_error() {
-        assertThat(weir.start(List.of(), "trace", "--target", "10.9.9.9")
-                        .end()
-                        .errors()
-                        .toString())
+        assertThat(weir.command("trace", "--target", "10.9.9.9").errors().toString())
                 .contains("there is no target 10.9.9.9");
 
         console.post("proxies", """

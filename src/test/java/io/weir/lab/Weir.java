@@ -3,8 +3,8 @@ package io.weir.lab;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.weir.cli.PinnedNode;
-import io.weir.cli.StatusView;
 import io.weir.config.ConfigText;
+import io.weir.dataplane.PinnedDataplane;
 import io.weir.model.Desired;
 import io.weir.testing.BuiltProgram;
 import io.weir.testing.DirectCommands;
@@ -13,6 +13,9 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -27,7 +30,7 @@ final class Weir {
     private final Host host;
     private final Path pins;
     private final Path config;
-    private boolean isConfigured;
+    private Optional<Program> sharedNode = Optional.empty();
 
     /** Creates a node whose BPF pin path and configuration file are derived from {@code name}, which must be unique. */
     Weir(Host host, String name) {
@@ -65,8 +68,8 @@ final class Weir {
     /** Starts {@code weir trace} once any earlier trace has ended, and waits until it shows packets. */
     Program trace(String... options) {
         awaitNoTrace();
-        Program trace = start(
-                List.of(), Stream.concat(Stream.of("trace"), Stream.of(options)).toArray(String[]::new));
+        Program trace = startCommand(
+                Stream.concat(Stream.of("trace"), Stream.of(options)).toArray(String[]::new));
         trace.await(line -> line.contains("tracing"));
         return trace;
     }
@@ -93,20 +96,24 @@ final class Weir {
 
     /** Starts the node at the first call and reconfigures it at later calls, so that tests can share the node. */
     void runOrReconfigure(String text) {
-        if (isConfigured) {
+        if (sharedNode.isPresent()) {
             reconfigure(text);
         } else {
-            begin(text).await(line -> line.contains(" ready: "));
-            isConfigured = true;
+            Program node = host.lab().keeps(begin(text));
+            node.await(line -> line.contains(" ready: "));
+            sharedNode = Optional.of(node);
         }
+    }
+
+    /** The process that {@link #runOrReconfigure} has started. */
+    Program sharedNode() {
+        return sharedNode.orElseThrow();
     }
 
     /** How the data path is attached to an interface: native, generic or tc. Empty if it is not attached. */
     String attachedAs(String device) {
-        return directly(PinnedNode::status).interfaces().stream()
-                .filter(attached -> attached.name().equals(device))
-                .map(StatusView.InterfaceView::mode)
-                .findFirst()
+        return pinned(dataPath -> Optional.ofNullable(dataPath.read().hooks().get(device)))
+                .map(hook -> hook.mode().name().toLowerCase(Locale.ROOT))
                 .orElse("");
     }
 
@@ -134,6 +141,11 @@ final class Weir {
         return List.of(arguments).contains("-v") ? start(List.of(), arguments).end() : host.weir(arguments);
     }
 
+    /** Starts a command line on this host inside the test's JVM, and returns at once. */
+    Program startCommand(String... arguments) {
+        return host.startWeir(arguments);
+    }
+
     /** The output of {@code weir status} as JSON. */
     JsonNode status() {
         try {
@@ -150,10 +162,19 @@ final class Weir {
 
     /** Returns the data path's packet counter for a reason code, such as "table_full". */
     long verdict(String reason) {
-        return directly(PinnedNode::status).verdicts().stream()
-                .filter(verdict -> verdict.reason().equals(reason))
-                .mapToLong(StatusView.VerdictView::packets)
+        return pinned(dataPath -> dataPath.counters().packetsByReason()).entrySet().stream()
+                .filter(count -> count.getKey().text().equals(reason))
+                .mapToLong(Map.Entry::getValue)
                 .sum();
+    }
+
+    /** Reads a part of the data path's state, which is much cheaper than the whole status. */
+    private <T> T pinned(Function<PinnedDataplane, T> part) {
+        return directly(_ -> {
+            try (PinnedDataplane dataPath = PinnedDataplane.open(pins).orElseThrow()) {
+                return part.apply(dataPath);
+            }
+        });
     }
 
     List<String> detach() {

@@ -27,8 +27,16 @@ public final class DirectCommands {
         StringWriter output = new StringWriter();
         StringWriter errors = new StringWriter();
         Cli cli = new Cli(new LocalServices(), new PrintWriter(output), new PrintWriter(errors));
-        int status = in(namespace, () -> cli.run(arguments));
+        int status = in(namespace, () -> {
+            new CommandConnections().watchThisThread();
+            return cli.run(arguments);
+        });
         return new Result(status, output.toString(), errors.toString());
+    }
+
+    /** Like {@link #commandLine}, but returns at once. The result has no process ID. */
+    public static Process start(Path namespace, String... arguments) {
+        return new CommandThread(namespace, arguments);
     }
 
     /** Runs the code behind a command that takes {@code --pin-path} in the node's network namespace. */

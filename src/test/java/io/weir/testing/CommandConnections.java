@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.testing;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.Proxy;
+import java.net.URI;
+import java.net.URL;
+import java.net.URLConnection;
+import java.net.URLStreamHandler;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * The HTTP connections of a command that runs in the test's JVM. They must end with the command, as they would with its
+ * process. The JDK would keep them for the next request to 127.0.0.1, which may be meant for another namespace.
+ */
+final class CommandConnections {
+
+    private static final InheritableThreadLocal<CommandConnections> CURRENT = new InheritableThreadLocal<>();
+
+    static {
+        URLStreamHandler handler = new Handler();
+        URL.setURLStreamHandlerFactory(protocol -> protocol.equals("http") ? handler : null);
+    }
+
+    private final List<URLConnection> opened = new CopyOnWriteArrayList<>();
+
+    /** Takes charge of the connections that this thread, or a thread that it starts, opens from now on. */
+    void watchThisThread() {
+        CURRENT.set(this);
+    }
+
+    /** Closes the responses that are still being read. */
+    void close() {
+        for (URLConnection connection : opened) {
+            try {
+                connection.getInputStream().close();
+            } catch (IOException ended) {
+                // The request has failed, so there is no response to close.
+            }
+        }
+    }
+
+    private static final class Handler extends URLStreamHandler {
+
+        /** A URL that was made before this handler was installed, and so still has the JDK's handler. */
+        private final URL original;
+
+        Handler() {
+            try {
+                original = URI.create("http://localhost/").toURL();
+            } catch (IOException impossible) {
+                throw new UncheckedIOException(impossible);
+            }
+        }
+
+        @Override
+        protected int getDefaultPort() {
+            return original.getDefaultPort();
+        }
+
+        @Override
+        protected URLConnection openConnection(URL url) throws IOException {
+            return watched(withOriginalHandler(url).openConnection());
+        }
+
+        @Override
+        protected URLConnection openConnection(URL url, Proxy proxy) throws IOException {
+            return watched(withOriginalHandler(url).openConnection(proxy));
+        }
+
+        @SuppressWarnings("deprecation") // only this constructor takes over the handler of another URL
+        private URL withOriginalHandler(URL url) throws IOException {
+            return new URL(original, url.toExternalForm());
+        }
+
+        private static URLConnection watched(URLConnection connection) {
+            CommandConnections command = CURRENT.get();
+            if (command != null) {
+                connection.setRequestProperty("Connection", "close");
+                command.opened.add(connection);
+            }
+            return connection;
+        }
+    }
+}
