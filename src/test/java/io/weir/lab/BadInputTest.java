@@ -49,7 +49,7 @@ class BadInputTest {
 
     @AfterEach
     void removeXdpProgram() {
-        site.balancer().run("ip link set front xdpgeneric off; ip link set front xdpdrv off");
+        site.balancer().ip("link set front xdpgeneric off", "link set front xdpdrv off");
     }
 
     @AfterAll
@@ -84,8 +84,9 @@ class BadInputTest {
         nothingIsLeft();
     }
 
+    /** {@link SharedHostCases} tests the mode AUTO, which does not conflict with the program. */
     @ParameterizedTest
-    @EnumSource(names = {"NATIVE", "GENERIC", "AUTO"})
+    @EnumSource(names = {"NATIVE", "GENERIC"})
     void weir_run_reports_an_existing_xdp_program_and_does_not_replace_it(XdpMode mode) {
         String how = mode == XdpMode.GENERIC ? "xdpgeneric" : "xdpdrv";
         site.balancer().run("ip link set front " + how + " obj " + xdpProgram + " sec xdp");
@@ -93,15 +94,7 @@ class BadInputTest {
 
         Program node = weir.begin(site.desired(Settings.DEFAULT.withXdpMode(mode), 100));
 
-        // On a veth, the mode AUTO uses the TC hook, so it does not conflict with the existing XDP program.
-        if (mode == XdpMode.AUTO) {
-            node.await(line -> line.contains(" ready: "));
-            assertThat(weir.attachedAs("front")).isEqualTo("tc");
-            node.stop();
-            weir.directly(pinned -> pinned.detach(false));
-        } else {
-            refused(node.end(), 1, "front already has an XDP program", "which is not weir's");
-        }
+        refused(node.end(), 1, "front already has an XDP program", "which is not weir's");
         nothingIsLeft();
         assertThat(site.balancer().run("bpftool net show"))
                 .contains("front")

@@ -37,10 +37,12 @@ class LocalClientsTest {
 
     private static Office office;
     private static Program node;
+    private static DetachCheck detach;
 
     @BeforeAll
     static void build() {
         office = new Office(XdpMode.NATIVE);
+        detach = new DetachCheck(office.balancer, office.weir, "eth0");
         Backend.start(office.far, "far", SERVED);
         // Bind one socket to each address. For a wildcard UDP socket, the kernel would choose the source address of
         // each reply. For a local client, it would choose the client's own address.
@@ -143,17 +145,8 @@ class LocalClientsTest {
         }
     }
 
-    /** The previous test has left its configuration in place. */
     @Test
     @Order(8)
-    void a_target_on_this_host_still_serves_clients_of_the_other_family_after_a_restart() throws IOException {
-        node.kill();
-        node = office.run(crossingToThisHost(), "");
-        assertLocalTargetsServeTheOtherFamily();
-    }
-
-    @Test
-    @Order(9)
     void local_clients_reach_remote_targets_of_the_other_family() throws Exception {
         String across = FULL + " :cross-family true";
         Tenant.start(office.far, "far", SniSite.EXACT_PORT);
@@ -176,10 +169,10 @@ class LocalClientsTest {
 
     /** The daemon is stopped while the addresses are added, so that the first SYN surely precedes the map update. */
     @Test
-    @Order(10)
+    @Order(9)
     void local_clients_are_not_refused_on_an_address_that_the_daemon_has_not_noticed_yet() throws IOException {
-        String proxy = everywhere(80, Office.FAR.both(), FULL);
-        office.weir.reconfigure(office.configuration(proxy, ""));
+        String proxies = everywhere(80, Office.FAR.both(), FULL) + crossingToThisHost();
+        office.weir.reconfigure(office.configuration(proxies, ""));
         node.kill();
         office.balancer.run(
                 "ip address add 10.77.0.1 dev eth0; ip address add fd00:77::1 dev eth0 nodad preferred_lft 0");
@@ -189,12 +182,19 @@ class LocalClientsTest {
             ipv6.configureBlocking(false);
             ipv4.connect(new InetSocketAddress("10.77.0.1", 80));
             ipv6.connect(new InetSocketAddress("fd00:77::1", 80));
-            node = office.run(proxy, API);
+            node = office.run(proxies, API);
             for (SocketChannel client : List.of(ipv4, ipv6)) {
                 client.configureBlocking(true);
                 assertThat(client.finishConnect()).isTrue();
             }
         }
+    }
+
+    /** The previous test has restarted the node without changing its proxies. */
+    @Test
+    @Order(10)
+    void a_target_on_this_host_still_serves_clients_of_the_other_family_after_a_restart() throws IOException {
+        assertLocalTargetsServeTheOtherFamily();
     }
 
     @Test
@@ -221,6 +221,17 @@ class LocalClientsTest {
         try (Conversation tcp = Conversation.tcp(office.balancer, "10.78.0.2", 80)) {
             assertThat(tcp.seen().server()).isEqualTo("lb");
         }
+    }
+
+    @Test
+    @Order(13)
+    void detach_after_a_kill_leaves_nothing_in_native_xdp_mode() throws IOException {
+        Backend.start(office.container, "container", SERVED);
+        office.weir.reconfigure(office.configuration(
+                Office.proxies(Site.PORT, Office.CONTAINER, SERVED, "") + detach.loopbackProxy(), API));
+
+        detach.kill(node, office.client, "native");
+        detach.assertDetachLeavesNothing();
     }
 
     @Test

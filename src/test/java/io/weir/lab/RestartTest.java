@@ -2,24 +2,39 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.model.Settings;
 import io.weir.testing.LabTest;
+import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 
-/** Tests the state of targets after a node's start, and that the state survives a restart. */
+/**
+ * Tests the state of targets after a node's start, and that the state survives a restart. Also tests what happens to
+ * the data path between two processes. Each test continues where the previous one has ended.
+ */
 @LabTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RestartTest {
 
     private static final String CHECKS =
             ":health-check-enabled true :health-check-defaults {:interval-ms 60000 :timeout-ms 2000}";
 
+    private static final String IPV6_PROXY = """
+            {:name "web6" :listen {:interfaces ["front"] :address "2001:db8::80" :port 80}
+             :default-target "[fd80:1::2]:8080"}
+            """;
+
     private static ControlSite control;
+    private static Site site;
+    private static DetachCheck detach;
     private static Console console;
-    private static String config;
     private static Program node;
 
     /** Server 2 refuses connections, server 5 has no route, and server 6 has no link. */
@@ -27,12 +42,12 @@ class RestartTest {
     static void build() {
         control = ControlSite.with(6);
         console = control.console();
-        config = control.config(control.targets(20, 20, 20, 20, 10, 10), ":when-no-target :reject", CHECKS);
-        Site site = control.site();
+        site = control.site();
         site.server(2).close();
         site.balancer().run("ip route add blackhole " + site.serverV4(5).address());
         site.serverHost(6).run("ip link set eth0 down");
-        startNode();
+        detach = new DetachCheck(site.balancer(), control.weir(), "front");
+        startNode("tc");
     }
 
     @AfterAll
@@ -41,15 +56,23 @@ class RestartTest {
     }
 
     @Test
-    void an_unavailable_target_stays_unused_after_any_kind_of_restart() {
+    @Order(1)
+    void a_missing_route_or_link_to_a_target_is_reported_as_a_local_fault() {
+        assertThat(console.reason(5)).isEqualTo("unhealthy: this host has no route to it");
+        assertThat(console.reason(6)).startsWith("unhealthy: this host has no link on ");
+    }
+
+    @Test
+    @Order(2)
+    void an_unavailable_target_stays_unused_during_and_after_a_restart() {
         assertThat(console.weights()).containsExactly(34, 0, 33, 33, 0, 0);
-        console.post("drains", "{\"target\":\"" + control.site().serverV4(3) + "\"}");
-        control.weir()
-                .start(List.of(), "health", "web", control.site().serverV4(4).toString(), "--force", "unhealthy")
-                .finish();
+        console.post("drains", "{\"target\":\"" + site.serverV4(3) + "\"}");
+        Program.End forced =
+                control.weir().command("health", "web", site.serverV4(4).toString(), "--force", "unhealthy");
+        assertThat(forced.status()).as("%s", forced).isZero();
 
         node.kill();
-        node = control.weir().begin(config);
+        node = control.weir().begin(config("tc"));
         Set<String> answered = new TreeSet<>();
         Await.until("the next process is ready", () -> {
             answered.addAll(control.ask(4).keySet());
@@ -60,22 +83,56 @@ class RestartTest {
         assertThat(answered).containsExactly("web1");
         assertThat(List.of(console.reason(2), console.reason(3), console.reason(4)))
                 .containsExactly("unhealthy: connection refused", "drained", "administratively down");
+    }
 
-        node.kill();
-        control.weir().directly(pinned -> pinned.detach(false));
-        startNode();
+    @Test
+    @Order(3)
+    void a_node_cannot_take_over_the_pinned_maps_of_another_network_namespace() throws IOException {
+        detach.kill(node, site.client(), "tc");
+
+        Program.End end = new Weir(site.client(), "weir")
+                .begin(site.desired(Settings.DEFAULT, 100))
+                .end();
+
+        assertThat(end.status()).isEqualTo(1);
+        String dataPath = "the data path under " + control.weir().pins();
+        assertThat(end.errors())
+                .anyMatch(line -> line.contains(dataPath + " is attached in another network namespace"));
+        try (Conversation served = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
+            assertThat(served.ask()).isEqualTo("web1");
+        }
+    }
+
+    @Test
+    @Order(4)
+    void detach_after_a_kill_leaves_nothing_in_tc_mode() {
+        detach.assertDetachLeavesNothing();
+    }
+
+    @Test
+    @Order(5)
+    void an_unavailable_target_stays_unused_after_a_detach_and_a_new_start() {
+        startNode("generic");
 
         assertThat(control.ask(50)).containsOnlyKeys("web1");
     }
 
     @Test
-    void a_missing_route_or_link_to_a_target_is_reported_as_a_local_fault() {
-        assertThat(console.reason(5)).isEqualTo("unhealthy: this host has no route to it");
-        assertThat(console.reason(6)).startsWith("unhealthy: this host has no link on ");
+    @Order(6)
+    void detach_after_sigterm_leaves_nothing_in_generic_xdp_mode() throws IOException {
+        detach.stop(node, site.client(), "generic");
+        detach.assertDetachLeavesNothing();
     }
 
-    private static void startNode() {
-        node = control.weir().begin(config);
+    private static void startNode(String mode) {
+        node = control.weir().begin(config(mode));
         node.await(line -> line.contains(" ready: "));
+    }
+
+    /** The two further proxies make Weir change sysctls that a detach must restore. */
+    private static String config(String mode) {
+        String targets = control.targets(20, 20, 20, 20, 10, 10);
+        return control.config(targets, ":when-no-target :reject", CHECKS + " :xdp-mode :" + mode)
+                .replace("{:proxies [", "{:proxies [" + IPV6_PROXY + detach.loopbackProxy());
     }
 }

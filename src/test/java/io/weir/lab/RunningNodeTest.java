@@ -3,23 +3,31 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.lab.Site.Frames;
+import io.weir.model.Settings.XdpMode;
+import io.weir.node.host.RuntimeFile;
 import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.ClassOrderer;
 import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /** Tests commands, signals and second processes against one node that runs with {@code --watch}. */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@TestClassOrder(ClassOrderer.OrderAnnotation.class)
 class RunningNodeTest {
 
     private static Site site;
@@ -27,12 +35,14 @@ class RunningNodeTest {
     private static String pins;
     private static String file;
     private static Program node;
+    private static DetachCheck detach;
 
     @BeforeAll
     static void start() {
-        site = Site.twoArm(1, Frames.OFFLOADED);
+        site = Site.twoArm(2, Frames.OFFLOADED);
         weir = new Weir(site.balancer(), "weir");
         pins = weir.pins().toString();
+        detach = new DetachCheck(site.balancer(), weir, "front");
         file = site.lab().write("weir.edn", config("")).toString();
         site.balancer().run("chmod 600 " + file); // avoids a warning about the API key
         node = weir.start(List.of(), "run", file, "--watch");
@@ -72,7 +82,8 @@ class RunningNodeTest {
                 .startsWith("weir: interface front is held by the data path under " + pins + ": ");
         assertThat(other.pins()).doesNotExist();
 
-        BadInputTest.refused(end("run", "-c", file), 1, "another weir runs on " + pins + " (process ", "stop it first");
+        Program.End samePins = weir.start(List.of(), "run", "-c", file).end();
+        BadInputTest.refused(samePins, 1, "another weir runs on " + pins + " (process ", "stop it first");
 
         assertThat(node.errors()).noneMatch(line -> line.contains("WARN") || line.contains("ERROR"));
         assertThat(Crowd.ask(20, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)))
@@ -97,14 +108,14 @@ class RunningNodeTest {
         BadInputTest.refused(
                 end("reload", "--pin-path", pins),
                 2,
-                "weir.edn:5: settings.max-connections: cannot change while weir runs");
+                "weir.edn:7: settings.max-connections: cannot change while weir runs");
     }
 
     @Test
     void commands_warn_about_a_damaged_config_file_and_still_reach_the_running_node() {
         weir.write("{:proxies [");
 
-        Program.End drain = end("drain", "10.80.1.3:81", "-c", file);
+        Program.End drain = end("drain", "10.80.2.2:81", "-c", file);
         assertThat(drain.status()).as("%s", drain).isZero();
         assertThat(drain.errors()).singleElement().asString().startsWith("weir: warning: " + file + ":1: ");
 
@@ -112,24 +123,83 @@ class RunningNodeTest {
         assertThat(mistyped.status()).as("%s", mistyped).isEqualTo(2);
     }
 
-    @Test
-    @Order(Integer.MAX_VALUE) // stops the node
-    void the_data_path_stays_attached_after_sigterm_until_the_detach_command_runs() {
-        node.stop();
-        assertThat(weir.pins()).isDirectory();
+    @Nested
+    @Order(1)
+    class SharedHost extends SharedHostCases {
+        SharedHost() {
+            super(site, weir, node);
+        }
 
-        List<String> withOwnSys = List.of("ip", "netns", "exec", site.balancer().namespace());
-        BadInputTest.refused(
-                weir.start(withOwnSys, "status", "--pin-path", pins).end(),
-                3,
-                "the data path under " + pins + " is hidden here",
-                "nsenter --net=/run/netns/");
-        assertThat(String.join("\n", weir.ask("status", "-v"))).contains("front", "192.0.2.80:80", "10.80.1.2:8080");
+        @Override
+        void switchTo(XdpMode mode) {
+            weir.reconfigure(config(":xdp-mode :" + mode.name().toLowerCase(Locale.ROOT)));
+        }
+    }
 
-        weir.detach();
-        assertThat(weir.pins()).doesNotExist();
-        BadInputTest.refused(end("status", "--pin-path", pins), 3, "nothing is pinned under " + pins);
-        BadInputTest.refused(end("reload", "--pin-path", pins), 3, "no weir runs on " + pins);
+    /** Stops the node while it is the VRRP master, and removes its data path. */
+    @Nested
+    @Order(2)
+    @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+    class Stop {
+
+        @Test
+        @Order(1)
+        void detach_is_refused_while_the_host_holds_vrrp_vips_even_if_weir_is_stopped() throws IOException {
+            Path fifo = site.lab().file("vrrp");
+            weir.reconfigure(config(":xdp-mode :tc :vrrp-notify-fifo \"" + fifo + "\"")
+                    .replace("{:proxies [", "{:proxies [" + detach.loopbackProxy()));
+            Await.until("the node listens to keepalived", () -> Files.exists(fifo));
+            Files.writeString(fifo, "INSTANCE \"clients\" MASTER 100\n", StandardOpenOption.WRITE);
+            awaitLog("VRRP instance clients");
+            assertThatDetachIsRefusedForTheVips();
+
+            detach.stop(node, site.client(), "tc");
+
+            assertThatDetachIsRefusedForTheVips();
+            try (Conversation served = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
+                served.ask();
+            }
+        }
+
+        @Test
+        @Order(2)
+        void the_data_path_stays_attached_after_sigterm() {
+            assertThat(weir.pins()).isDirectory();
+
+            List<String> withOwnSys =
+                    List.of("ip", "netns", "exec", site.balancer().namespace());
+            BadInputTest.refused(
+                    weir.start(withOwnSys, "status", "--pin-path", pins).end(),
+                    3,
+                    "the data path under " + pins + " is hidden here",
+                    "nsenter --net=/run/netns/");
+            assertThat(String.join("\n", weir.ask("status", "-v")))
+                    .contains("front", "192.0.2.80:80", "10.80.1.2:8080");
+        }
+
+        @Test
+        @Order(3)
+        void detach_after_sigterm_leaves_nothing_in_tc_mode_once_the_vips_are_gone() {
+            site.balancer()
+                    .ip("addr del " + Site.VIP_V4 + "/32 dev front", "addr del " + Site.VIP_V6 + "/128 dev front");
+
+            // keepalived's last report describes keepalived, and not the data path.
+            detach.assertDetachLeavesNothing(RuntimeFile.ROLES);
+
+            BadInputTest.refused(end("status", "--pin-path", pins), 3, "nothing is pinned under " + pins);
+            BadInputTest.refused(end("reload", "--pin-path", pins), 3, "no weir runs on " + pins);
+        }
+
+        private void assertThatDetachIsRefusedForTheVips() {
+            Program.End refused = end("detach", "--pin-path", pins);
+            assertThat(refused.status()).isEqualTo(1);
+            assertThat(refused.errors())
+                    .singleElement()
+                    .asString()
+                    .startsWith("weir: this host has VIPs by VRRP (" + Site.VIP_V4 + " on front, " + Site.VIP_V6
+                            + " on front), and their connections would end")
+                    .contains("stop keepalived", "--force");
+        }
     }
 
     private static void awaitLog(String text) {
@@ -137,15 +207,17 @@ class RunningNodeTest {
     }
 
     private static Program.End end(String... arguments) {
-        return weir.start(List.of(), arguments).end();
+        return weir.command(arguments);
     }
 
     private static String config(String settings) {
         return """
                 {:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}
                             :default-target {:ip "10.80.1.2" :port 8080}}
+                           {:name "web6" :listen {:interfaces ["front"] :address "2001:db8::80" :port 80}
+                            :default-target "[fd80:1::2]:8080"}
                            {:name "pair" :listen {:interfaces ["front"] :address "192.0.2.80" :port 81}
-                            :default-target [{:ip "10.80.1.2" :port 81 :weight 50} {:ip "10.80.1.3" :port 81 :weight 50}]}]
+                            :default-target [{:ip "10.80.1.2" :port 81 :weight 50} {:ip "10.80.2.2" :port 81 :weight 50}]}]
                  :settings {:pin-path "%s" %s
                             :protect-targets true :admin-api {:enabled true :port 9000 :api-key "correct-horse"}}}
                 """.formatted(pins, settings);

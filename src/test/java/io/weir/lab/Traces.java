@@ -14,10 +14,9 @@ final class Traces {
                         bpftool net show
                         tc qdisc show
                         for device in $(ls /proc/sys/net/ipv4/conf); do
-                          [ -d /proc/sys/net/ipv4/conf/$device ] || continue
-                          tc filter show dev $device ingress 2>/dev/null || true
-                          tc filter show dev $device egress 2>/dev/null || true
-                        done
+                          echo "filter show dev $device ingress"
+                          echo "filter show dev $device egress"
+                        done | tc -force -batch - 2>/dev/null || true
                         sysctl -a --pattern '^net\\.(core|ipv4|ipv6)\\.' 2>/dev/null | sort
                         """)
                 .lines()

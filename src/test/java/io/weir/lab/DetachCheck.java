@@ -1,0 +1,101 @@
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.node.host.PinLock;
+import io.weir.node.host.RuntimeFile;
+import io.weir.node.reload.ReloadRecord;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * Checks that {@code weir detach} leaves no program, map, pin, qdisc, sysctl or runtime file of a node that has
+ * forwarded traffic. Each check ends a node, so it is the last test of a class that runs a node anyway. Create it before
+ * the node's first start, then call {@link #stop} or {@link #kill}, and finally {@link #assertDetachLeavesNothing}.
+ */
+final class DetachCheck {
+
+    private final Host host;
+    private final Weir weir;
+    private final String device;
+    private final List<String> before;
+
+    private String end;
+    private List<Conversation> open;
+    private KernelIds ids;
+    private long changedLines;
+
+    /**
+     * Turns IP forwarding off, so that Weir has to turn it on, and records the state of the host.
+     *
+     * @param device the client-facing interface
+     */
+    DetachCheck(Host host, Weir weir, String device) {
+        this.host = host;
+        this.weir = weir;
+        this.device = device;
+        host.sysctl("net.ipv4.ip_forward=0", "net.ipv6.conf.all.forwarding=0");
+        this.before = Traces.of(host);
+    }
+
+    /** The EDN of a proxy with a loopback target. Weir changes a sysctl for such a target, which detach must restore. */
+    String loopbackProxy() {
+        return """
+                {:name "local" :listen {:interfaces ["%s"] :address "%s" :port 82} :default-target "127.0.0.1:82"}
+                """.formatted(device, Site.VIP_V4);
+    }
+
+    /** Opens connections from the client, and ends the node with SIGTERM. The data path must keep forwarding. */
+    void stop(Program node, Host client, String mode) throws IOException {
+        recordRunningNode(client, mode);
+        end = mode + ", after SIGTERM";
+        node.stop();
+        open.getFirst().ask();
+    }
+
+    /** Like {@link #stop}, but with SIGKILL, which leaves the node's runtime files behind. */
+    void kill(Program node, Host client, String mode) throws IOException {
+        recordRunningNode(client, mode);
+        end = mode + ", after kill -9";
+        node.kill();
+        assertThat(ReloadRecord.configuration(ReloadRecord.of(weir.pins()))).isRegularFile();
+        open.getFirst().ask();
+    }
+
+    private void recordRunningNode(Host client, String mode) throws IOException {
+        open = Crowd.open(40, () -> Conversation.tcp(client, Site.VIP_V4, Site.PORT));
+        for (Conversation conversation : open) {
+            conversation.ask();
+        }
+        assertThat(weir.attachedAs(device)).isEqualTo(mode);
+        List<String> changed =
+                Traces.of(host).stream().filter(line -> !before.contains(line)).toList();
+        assertThat(changed)
+                .anyMatch(line -> line.matches("net\\.ipv4\\..*\\.forwarding = 1"))
+                .anyMatch(line -> line.matches("net\\.ipv6\\..*forwarding = 1"))
+                .anyMatch(line -> line.endsWith(".route_localnet = 1"));
+        changedLines = changed.size();
+        ids = KernelIds.under(weir.pins());
+        assertThat(ids.maps()).hasSizeGreaterThan(10);
+        assertThat(ids.programs()).isNotEmpty();
+    }
+
+    /** @param kept the runtime files that may outlast the data path */
+    void assertDetachLeavesNothing(RuntimeFile... kept) {
+        assertThat(weir.detach()).isNotEmpty();
+
+        assertThat(weir.pins()).doesNotExist();
+        for (RuntimeFile file : kept) {
+            file.of(weir.pins()).remove();
+        }
+        String labName = weir.pins().getParent().getFileName().toString();
+        assertThat(host.run("ls -AR /run/weir")).doesNotContain(labName, String.valueOf(PinLock.position(weir.pins())));
+        assertThat(Traces.of(host)).containsExactlyElementsOf(before);
+        Await.until("nothing is left of " + ids, ids::areFreed);
+        Proof.say(
+                "%s: detach took off %d maps, %d programs and %d links, and restored %d lines of settings",
+                end, ids.maps().size(), ids.programs().size(), ids.links().size(), changedLines);
+        assertThat(weir.detach()).containsExactly("nothing is attached under " + weir.pins());
+        open.forEach(Conversation::close);
+    }
+}
