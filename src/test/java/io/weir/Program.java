@@ -30,11 +30,6 @@ final class Program implements AutoCloseable {
         return new Program(new ProcessBuilder(command).redirectErrorStream(true).start());
     }
 
-    /** Starts the program in a network namespace. */
-    static Program startIn(String namespace, String... arguments) throws IOException {
-        return start(List.of("nsenter", "--net=/run/netns/" + namespace), arguments);
-    }
-
     /** Waits for a text in the output. */
     Program awaitOutput(String text) throws InterruptedException, TimeoutException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
