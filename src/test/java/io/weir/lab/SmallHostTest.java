@@ -9,6 +9,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
 /** Tests a node on a host with 256 MiB of memory, where a large configuration can exhaust the Java heap. */
@@ -18,6 +21,24 @@ class SmallHostTest {
     private static final List<String> SMALL = List.of("env", "JAVA_TOOL_OPTIONS=-XX:MaxRAM=256m");
     private static final String API = "http://127.0.0.1:8081/api/v1/";
     private static final String LIMIT = "the heap is limited to 124 MiB";
+
+    private static Site site;
+    private static Weir weir;
+    private static Program node;
+
+    @BeforeAll
+    static void start() {
+        site = Site.twoArm(1, Frames.OFFLOADED);
+        weir = new Weir(site.balancer(), "weir");
+        weir.write(config(weir, 1));
+        node = weir.start(SMALL, "run", "-c", site.lab().file("weir.edn").toString());
+        node.await(line -> line.contains(" ready: "));
+    }
+
+    @AfterAll
+    static void close() {
+        site.close();
+    }
 
     /**
      * Returns a configuration in which all proxies share fifty targets. The health checks never run, but they count
@@ -39,31 +60,32 @@ class SmallHostTest {
 
     @Test
     void a_configuration_too_large_for_the_heap_is_refused_and_the_node_keeps_running() {
-        try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
-            Host host = site.balancer();
-            Weir weir = new Weir(host, "weir");
-            weir.write(config(weir, 1));
-            Program node =
-                    weir.start(SMALL, "run", "-c", site.lab().file("weir.edn").toString());
-            node.await(line -> line.contains(" ready: "));
-            assertThat(node.await(line -> line.contains("not the 10000000 of :buffer-size")))
-                    .contains(LIMIT);
+        Host host = site.balancer();
+        assertThat(node.await(line -> line.contains("not the 10000000 of :buffer-size")))
+                .contains(LIMIT);
 
-            Path body = site.lab().write("body.json", "{\"proxies\":[" + "{},".repeat(1_300_000) + "{}]}");
-            String post = "curl -sS --json @" + body + " '" + API + "config?dry-run=true' & ";
-            assertThat(host.run(post.repeat(6) + "wait").split(LIMIT, -1)).hasSize(6 + 1);
+        Path body = site.lab().write("body.json", "{\"proxies\":[" + "{},".repeat(1_300_000) + "{}]}");
+        String post = "curl -sS --json @" + body + " '" + API + "config?dry-run=true' & ";
+        assertThat(host.run(post.repeat(6) + "wait").split(LIMIT, -1)).hasSize(6 + 1);
 
-            weir.write("{:proxies [" + "{} ".repeat(2_000_000) + "]}");
-            assertThat(host.run("curl -sS -X POST " + API + "reload")).contains("values; " + LIMIT);
-            weir.write(config(weir, 400));
-            assertThat(host.run("curl -sS -X POST " + API + "reload")).contains("MiB of heap, and " + LIMIT);
+        weir.write("{:proxies [" + "{} ".repeat(2_000_000) + "]}");
+        assertThat(host.run("curl -sS -X POST " + API + "reload")).contains("values; " + LIMIT);
+        weir.write(config(weir, 400));
+        assertThat(host.run("curl -sS -X POST " + API + "reload")).contains("MiB of heap, and " + LIMIT);
 
-            Exposition metrics = Exposition.parse(host.run("curl -sSf http://127.0.0.1:9090/metrics"));
-            assertThat(metrics.value("lb_heap_limit_bytes"))
-                    .isEqualTo((128 << 20) - (3264 << 10)); // minus one GC survivor space, a tenth of 32 MB
-            assertThat(metrics.value("lb_heap_used_bytes"))
-                    .isPositive()
-                    .isLessThanOrEqualTo(metrics.value("lb_heap_committed_bytes"));
+        Exposition metrics = Exposition.parse(host.run("curl -sSf http://127.0.0.1:9090/metrics"));
+        assertThat(metrics.value("lb_heap_limit_bytes"))
+                .isEqualTo((128 << 20) - (3264 << 10)); // minus one GC survivor space, a tenth of 32 MB
+        assertThat(metrics.value("lb_heap_used_bytes"))
+                .isPositive()
+                .isLessThanOrEqualTo(metrics.value("lb_heap_committed_bytes"));
+    }
+
+    /** JUnit runs this last. It needs any node that it may stop. */
+    @Nested
+    class RefusingKernel extends RefusingKernelCases {
+        RefusingKernel() {
+            super(site, weir, node);
         }
     }
 }
