@@ -2,6 +2,7 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.testing.BuiltProgram;
 import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -9,7 +10,9 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
@@ -146,15 +149,11 @@ class DnsTest {
         Lab lab = host.lab();
         Path resolv = lab.write("resolv.conf", "nameserver 127.0.0.1\nsearch site.test\n");
         Path hosts = lab.write("hosts", "127.0.0.1 localhost\n::1 localhost\n192.0.2.9 fixed.test\n");
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        return host.start(
-                "unshare",
-                "-m",
-                "sh",
-                "-ec",
-                "mount --bind " + resolv + " /etc/resolv.conf; mount --bind " + hosts + " /etc/hosts; exec " + java
-                        + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx64m -cp "
-                        + System.getProperty("java.class.path") + " io.weir.lab.NameTeller " + names(lab) + " "
-                        + String.join(" ", names));
+        String mounts =
+                "mount --bind " + resolv + " /etc/resolv.conf; mount --bind " + hosts + " /etc/hosts; exec \"$@\"";
+        List<String> words = new ArrayList<>(List.of("unshare", "-m", "sh", "-ec", mounts, "sh"));
+        words.addAll(BuiltProgram.wordsOfClass(NameTeller.class, names(lab).toString()));
+        words.addAll(List.of(names));
+        return host.start(words.toArray(String[]::new));
     }
 }

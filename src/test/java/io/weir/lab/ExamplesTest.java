@@ -244,7 +244,8 @@ class ExamplesTest {
                             :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 500}}}
                 """.formatted(site.lab().pins("health")));
         Backend server = Backend.start(host, "local", 8081);
-        try (Program example = host.start(healthExample(file.toString(), "web", target.toString()))) {
+        List<String> words = BuiltProgram.wordsOfClass(HealthExample.class, file.toString(), "web", target.toString());
+        try (Program example = host.start(words.toArray(String[]::new))) {
             example.await(line -> line.startsWith("Passed"));
             example.await(line -> line.equals("listening"));
             server.close();
@@ -252,15 +253,6 @@ class ExamplesTest {
             assertThat(example.finish())
                     .contains("web 127.0.0.1:8081 is UNHEALTHY: connection refused", "all healthy: false");
         }
-    }
-
-    /** Returns the example's command line. It has the JVM options of Weir, whose class archive shortens the start. */
-    private static String[] healthExample(String... arguments) {
-        List<String> words = new ArrayList<>(BuiltProgram.words(arguments));
-        int classPath = words.indexOf("-cp") + 1;
-        words.set(classPath, words.get(classPath) + ":" + System.getProperty("java.class.path"));
-        words.set(words.indexOf("io.weir.Main"), HealthExample.class.getName());
-        return words.toArray(String[]::new);
     }
 
     @Test

@@ -75,32 +75,34 @@ class TunnelRulesTest {
         assertThat(mss("192.0.2.80")).isEqualTo(1400 - 20 - 40);
         assertThat(server.run("nft list chain inet weir_backend senders")).containsOnlyOnce("jump from_a.4");
 
-        Program.End refused = backend("b-6", "--from", "10.0.1.1").end();
+        Program.End refused = backend("b-6", "--from", "10.0.1.1");
         assertThat(refused.status()).isEqualTo(2);
         assertThat(refused.errors()).anyMatch(line -> line.contains("no IPv6 address is known"));
     }
 
-    private Program backend(String... arguments) {
-        return weir.start(
-                List.of(),
-                Stream.concat(Stream.of("backend", "-c", lab.file("weir.edn").toString()), Stream.of(arguments))
-                        .toArray(String[]::new));
+    /** The IPv6 proxy needs a process, because Java lists the IPv6 addresses of the namespace of its process. */
+    private Program.End backend(String proxy, String... options) {
+        String[] words = Stream.concat(
+                        Stream.of("backend", "-c", lab.file("weir.edn").toString(), proxy), Stream.of(options))
+                .toArray(String[]::new);
+        return proxy.equals("b-6") ? weir.start(List.of(), words).end() : weir.command(words);
     }
 
-    private void install(String... arguments) {
-        server.run(backend(arguments).finish().stream()
+    private void install(String proxy, String... options) {
+        Program.End printed = backend(proxy, options);
+        assertThat(printed.status()).as("%s", printed).isZero();
+        server.run(printed.output().stream()
                 .filter(line -> line.startsWith("nft "))
                 .collect(Collectors.joining("\n")));
     }
 
     /** Sends one packet, and waits until the server has counted it as passed or dropped. */
     private boolean passes(Host sender, String socatAddress) {
-        String rules = server.run("nft list ruleset");
-        String passed = server.run("nft list table inet seen");
+        String before = server.run("nft list ruleset");
         sender.run("echo packet | socat -u - '" + socatAddress + "'");
         Await.until(
-                "the packet has arrived", () -> !server.run("nft list ruleset").equals(rules));
-        return !server.run("nft list table inet seen").equals(passed);
+                "the packet has arrived", () -> !server.run("nft list ruleset").equals(before));
+        return !before.contains(server.run("nft list table inet seen"));
     }
 
     /**
@@ -108,7 +110,7 @@ class TunnelRulesTest {
      * because the kernel would subtract the size of that option from the MSS.
      */
     private int mss(String address) {
-        stranger.run("sysctl -qw net.ipv4.tcp_timestamps=0");
+        stranger.sysctl("net.ipv4.tcp_timestamps=0");
         return server.in(() -> {
             try (ServerSocket listener = new ServerSocket(0);
                     Socket client = stranger.in(() -> new Socket(address, listener.getLocalPort()))) {

@@ -19,6 +19,15 @@ public final class BuiltProgram {
         return wordsOf(ROOT, arguments);
     }
 
+    /** Returns the command line that runs a class of the tests. Weir's class archive shortens its start. */
+    public static List<String> wordsOfClass(Class<?> main, String... arguments) {
+        List<String> words = words(arguments);
+        int classPath = words.indexOf("-cp") + 1;
+        words.set(classPath, words.get(classPath) + ":" + System.getProperty("java.class.path"));
+        words.set(words.indexOf("io.weir.Main"), main.getName());
+        return words;
+    }
+
     /** Like {@link #words}, but for the program of another built checkout. */
     public static List<String> wordsOf(Path checkout, String... arguments) {
         Path target = checkout.resolve("target").toAbsolutePath();

@@ -8,29 +8,32 @@ import io.weir.testing.LabTest;
 import io.weir.testing.Namespaces;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests whether Weir correctly predicts what real nftables rules do to a client's packet to port 8080. */
+/**
+ * Tests whether Weir correctly predicts what real nftables rules do to a client's packet to port 8080. The tests share a
+ * namespace, so each replaces the whole ruleset.
+ */
 @LabTest
 class FirewallTest {
 
     private static final FirewallPacket PACKET = FirewallPacket.input(Family.V4, "tcp", "eth0", Optional.of(8080));
 
-    private final Namespaces namespaces = new Namespaces("fw");
+    private static final Namespaces NAMESPACES = new Namespaces("fw");
 
-    @BeforeEach
-    void prepare() {
-        namespaces.make("lb");
-        namespaces.in("lb", "ip link add eth0 type veth peer name other");
+    @BeforeAll
+    static void prepare() {
+        NAMESPACES.make("lb");
+        NAMESPACES.in("lb", "ip link add eth0 type veth peer name other");
     }
 
-    @AfterEach
-    void cleanUp() {
-        namespaces.close();
+    @AfterAll
+    static void cleanUp() {
+        NAMESPACES.close();
     }
 
     @ParameterizedTest(name = "{0}: {2}")
@@ -69,14 +72,14 @@ class FirewallTest {
     void an_input_packet_is_reported_as_dropped_only_if_a_drop_is_certain(String policy, String result, String rule)
             throws Exception {
         String text = rule.endsWith(" accepts it") ? "" : rule + ";";
-        namespaces.in(
+        NAMESPACES.in(
                 "lb",
-                "nft 'table inet filter { set open { type inet_service; }; chain nothing { }; chain closed { drop; };"
+                "nft 'flush ruleset; table inet filter { set open { type inet_service; }; chain nothing { }; chain closed { drop; };"
                         + " chain services { tcp dport 8080 accept; }; chain input { type filter hook input priority 0;"
                         + " policy " + policy + "; " + text + " }; }'");
         boolean drops = "drops".equals(result) || (result == null && policy.equals("drop"));
 
-        Firewall firewall = NetworkNamespace.run(namespaces.path("lb"), Firewall::ofThisHost)
+        Firewall firewall = NetworkNamespace.run(NAMESPACES.path("lb"), Firewall::ofThisHost)
                 .orElseThrow();
 
         assertThat(firewall.dropping(PACKET)).isEqualTo(drops ? Optional.of("inet filter input") : Optional.empty());
@@ -106,9 +109,9 @@ class FirewallTest {
             })
     void forwarding_is_reported_as_allowed_only_if_acceptance_is_certain(String policy, String result, String rule)
             throws Exception {
-        namespaces.in(
+        NAMESPACES.in(
                 "lb",
-                "nft 'table inet filter { chain closed { drop; }; chain forward { type filter hook forward priority 0;"
+                "nft 'flush ruleset; table inet filter { chain closed { drop; }; chain forward { type filter hook forward priority 0;"
                         + " policy " + policy + "; " + (rule == null ? "" : rule + ";") + " }; }'");
 
         assertThat(passes()).isEqualTo("passes".equals(result));
@@ -126,24 +129,24 @@ class FirewallTest {
                 "passes | ip     | type filter hook input priority 0; drop"
             })
     void every_hook_on_the_forwarding_path_is_evaluated(String result, String family, String chain) throws Exception {
-        namespaces.in("lb", "nft 'table " + family + " other { chain one { " + chain + "; }; }'");
+        NAMESPACES.in("lb", "nft 'flush ruleset; table " + family + " other { chain one { " + chain + "; }; }'");
 
         assertThat(passes()).isEqualTo("passes".equals(result));
     }
 
     private boolean passes() throws Exception {
-        return NetworkNamespace.run(namespaces.path("lb"), Firewall::ofThisHost)
+        return NetworkNamespace.run(NAMESPACES.path("lb"), Firewall::ofThisHost)
                 .orElseThrow()
                 .passes(FirewallPacket.forwarded(Family.V4, "eth0", "eth1"));
     }
 
     @Test
     void a_dormant_table_drops_nothing() throws Exception {
-        namespaces.in(
+        NAMESPACES.in(
                 "lb",
-                "nft 'table inet filter { flags dormant; chain input { type filter hook input priority 0; policy drop; }; }'");
+                "nft 'flush ruleset; table inet filter { flags dormant; chain input { type filter hook input priority 0; policy drop; }; }'");
 
-        assertThat(NetworkNamespace.run(namespaces.path("lb"), Firewall::ofThisHost)
+        assertThat(NetworkNamespace.run(NAMESPACES.path("lb"), Firewall::ofThisHost)
                         .orElseThrow()
                         .dropping(PACKET))
                 .isEmpty();
@@ -161,13 +164,13 @@ class FirewallTest {
 
     @Test
     void an_oversized_ruleset_is_not_read() throws Exception {
-        namespaces.in(
+        NAMESPACES.in(
                 "lb",
-                "(echo 'table inet filter { chain input { type filter hook input priority 0; policy drop;';"
+                "(echo 'flush ruleset; table inet filter { chain input { type filter hook input priority 0; policy drop;';"
                         + " for i in $(seq 9000); do echo \"ip saddr 10.1.1.1 tcp dport $i counter accept\"; done; echo '}; }')"
                         + " | nft -f -");
 
-        assertThat(NetworkNamespace.run(namespaces.path("lb"), Firewall::ofThisHost))
+        assertThat(NetworkNamespace.run(NAMESPACES.path("lb"), Firewall::ofThisHost))
                 .isEmpty();
     }
 }
