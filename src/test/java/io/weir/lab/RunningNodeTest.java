@@ -83,7 +83,7 @@ class RunningNodeTest {
         assertThat(other.pins()).doesNotExist();
 
         Program.End samePins = weir.start(List.of(), "run", "-c", file).end();
-        BadInputTest.refused(samePins, 1, "another weir runs on " + pins + " (process ", "stop it first");
+        BadStartTest.refused(samePins, 1, "another weir runs on " + pins + " (process ", "stop it first");
 
         assertThat(node.errors()).noneMatch(line -> line.contains("WARN") || line.contains("ERROR"));
         assertThat(Crowd.ask(20, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)))
@@ -105,7 +105,7 @@ class RunningNodeTest {
 
         weir.write(config(":max-connections 5 :udp-timeout-sec 7"));
         awaitLog("settings.max-connections: cannot change while weir runs");
-        BadInputTest.refused(
+        BadStartTest.refused(
                 end("reload", "--pin-path", pins),
                 2,
                 "weir.edn:7: settings.max-connections: cannot change while weir runs");
@@ -168,7 +168,7 @@ class RunningNodeTest {
 
             List<String> withOwnSys =
                     List.of("ip", "netns", "exec", site.balancer().namespace());
-            BadInputTest.refused(
+            BadStartTest.refused(
                     weir.start(withOwnSys, "status", "--pin-path", pins).end(),
                     3,
                     "the data path under " + pins + " is hidden here",
@@ -186,8 +186,8 @@ class RunningNodeTest {
             // keepalived's last report describes keepalived, and not the data path.
             detach.assertDetachLeavesNothing(RuntimeFile.ROLES);
 
-            BadInputTest.refused(end("status", "--pin-path", pins), 3, "nothing is pinned under " + pins);
-            BadInputTest.refused(end("reload", "--pin-path", pins), 3, "no weir runs on " + pins);
+            BadStartTest.refused(end("status", "--pin-path", pins), 3, "nothing is pinned under " + pins);
+            BadStartTest.refused(end("reload", "--pin-path", pins), 3, "no weir runs on " + pins);
         }
 
         private void assertThatDetachIsRefusedForTheVips() {

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * host unchanged.
  */
 @LabTest
-class BadInputTest {
+class BadStartTest {
 
     private static Site site;
     private static Path xdpProgram;
