@@ -2,6 +2,7 @@ package io.weir.failover;
 
 import io.weir.failover.Connections.Way;
 import io.weir.testing.Namespaces;
+import io.weir.testing.Run;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -96,22 +97,26 @@ public final class Rack implements AutoCloseable {
 
     private void host(String role, int forward) {
         namespaces.make(role);
-        in(
-                role,
-                "cd /proc/sys/net; echo '1024 65000' >ipv4/ip_local_port_range; echo 8192 >core/somaxconn;"
-                        + "echo 8192 >ipv4/tcp_max_syn_backlog; echo 0 >ipv6/conf/all/accept_dad; echo 0"
-                        + " >ipv6/conf/default/accept_dad; echo 0 >ipv6/conf/all/accept_ra; echo 0"
-                        + " >ipv6/conf/default/accept_ra; echo " + forward + " >ipv4/ip_forward; echo " + forward
-                        + " >ipv6/conf/all/forwarding");
+        Namespaces.sysctl(
+                path(role),
+                "net.ipv4.ip_local_port_range=1024 65000",
+                "net.core.somaxconn=8192",
+                "net.ipv4.tcp_max_syn_backlog=8192",
+                "net.ipv6.conf.all.accept_dad=0",
+                "net.ipv6.conf.default.accept_dad=0",
+                "net.ipv6.conf.all.accept_ra=0",
+                "net.ipv6.conf.default.accept_ra=0",
+                "net.ipv4.ip_forward=" + forward,
+                "net.ipv6.conf.all.forwarding=" + forward);
     }
 
     private void addresses() {
         StringBuilder client = new StringBuilder();
         for (int i = 0; i < SOURCES; i++) {
-            client.append("ip addr add 192.0.2.").append(200 + i).append("/24 dev eth0;");
-            client.append("ip addr add 2001:db8::").append(200 + i).append("/64 dev eth0 nodad;");
+            client.append("addr add 192.0.2.").append(200 + i).append("/24 dev eth0\n");
+            client.append("addr add 2001:db8::").append(200 + i).append("/64 dev eth0 nodad\n");
         }
-        in(CLIENT, client.toString());
+        Run.withInput(client.toString(), "nsenter", "--net=" + path(CLIENT), "ip", "-batch", "-");
         in(
                 BACKEND,
                 "for number in 1 2; do ip addr add 10.0.0.$number/24 dev eth0;"
@@ -263,6 +268,11 @@ public final class Rack implements AutoCloseable {
 
     public Path path(String role) {
         return namespaces.path(role);
+    }
+
+    /** Returns a client for the admin API and the metrics of a host's node. */
+    public LocalHttp http(Place place) {
+        return new LocalHttp(path(place.role()));
     }
 
     /** Whether a host has the VIP on its interface. */

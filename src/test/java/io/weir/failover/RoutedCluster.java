@@ -2,18 +2,13 @@
 package io.weir.failover;
 
 import io.weir.cli.ExitCode;
-import io.weir.cli.commands.Cli;
-import io.weir.cli.local.LocalServices;
 import io.weir.failover.Rack.Place;
-import io.weir.linux.NetworkNamespace;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.BuiltProgram;
 import io.weir.testing.DirectCommands;
 import io.weir.testing.Leftovers;
 import io.weir.testing.Run;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -37,6 +33,7 @@ import java.util.stream.Stream;
 public final class RoutedCluster implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
+    private static final Pattern NEXT_HOP = Pattern.compile("via \\S*[.:](\\d+) ");
 
     /** The router configuration from the manual. */
     private static final Path ROUTER =
@@ -179,7 +176,7 @@ public final class RoutedCluster implements AutoCloseable {
      * packets. Real hosts have their own CPUs.
      */
     private BackgroundProcess bird(String role, Path file) {
-        Run.command("mkdir", "-p", home(role).toString());
+        home(role).toFile().mkdirs();
         return BackgroundProcess.start(
                 rack.path(role),
                 List.of(
@@ -201,28 +198,30 @@ public final class RoutedCluster implements AutoCloseable {
                 .toList();
     }
 
-    /** Runs a weir command that only reads and writes files, without starting a JVM. Returns its output. */
+    /** Runs a weir command without starting a JVM, and returns its output. */
     private String runInProcess(Place place, String... arguments) {
-        StringWriter output = new StringWriter();
-        PrintWriter out = new PrintWriter(output);
-        int status;
-        try {
-            status = NetworkNamespace.run(
-                    rack.path(place.role()), () -> new Cli(new LocalServices(), out, out).run(arguments));
-        } catch (Exception failed) {
-            throw new IllegalStateException(failed);
+        DirectCommands.Result result = DirectCommands.commandLine(rack.path(place.role()), arguments);
+        if (result.status() != ExitCode.DONE) {
+            throw new IllegalStateException("weir " + arguments[0] + " failed: " + result.output() + result.errors());
         }
-        if (status != ExitCode.DONE) {
-            throw new IllegalStateException("weir " + arguments[0] + " failed: " + output);
-        }
-        return output.toString();
+        return result.output();
     }
 
     /** Runs a weir command with the node's configuration file. On failure, the exception contains the output. */
     public String weir(Place place, String... arguments) {
+        return runInProcess(
+                place,
+                Stream.concat(
+                                Stream.of(arguments),
+                                Stream.of("-c", configuration(place).toString()))
+                        .toArray(String[]::new));
+    }
+
+    /** Like {@link #weir}, but runs {@code weir doctor} in a process that has the node's state directory. */
+    public String doctor(Place place) {
         return rack.in(
                 place.role(),
-                Stream.concat(words(place, arguments).stream(), Stream.of("-c", configuration(place)))
+                words(place, "doctor", "-c", configuration(place).toString()).stream()
                         .map(word -> "'" + word + "'")
                         .collect(Collectors.joining(" ")));
     }
@@ -280,40 +279,37 @@ public final class RoutedCluster implements AutoCloseable {
 
     /** Sends a request without a body to the node's admin API, and returns the answer, which may be an error. */
     public String api(Place place, String method, String path) {
-        return rack.in(place.role(), "curl -sS -X " + method + " http://127.0.0.1:8081/api/v1/" + path);
+        return rack.http(place).api(method, path, "");
     }
 
     /** Waits until the router sends both VIPs to exactly these nodes, and also the replies to routed sources. */
     public void awaitRoutes(Place... places) {
-        List<String> wanted = Stream.of(places)
-                .map(place -> place.address().substring("10.0.0.".length()))
-                .sorted()
-                .toList();
-        await(
-                "the router has the next hops " + wanted,
-                () -> nextHops("-4", Rack.VIP).equals(wanted)
-                        && nextHops("-6", Rack.VIP6).equals(wanted));
+        Map<String, List<String>> wanted = new HashMap<>();
+        List<String> all = Stream.of(places).map(RoutedCluster::hop).sorted().toList();
+        Stream.of(Rack.VIP, Rack.VIP6).forEach(vip -> wanted.put(vip, all));
         if (layout == Layout.ROUTED_SOURCES) {
-            await(
-                    "the router sends replies to " + wanted,
-                    () -> nextHops("-4", "10.9.0.0/28").equals(wanted)
-                            && nextHops("-6", "2001:db8:9::/64").equals(wanted)
-                            && rack.places().stream()
-                                    .allMatch(place ->
-                                            hasHostRoutes(place, List.of(places).contains(place))));
+            Stream.of("10.9.0.0/28", "2001:db8:9::/64").forEach(network -> wanted.put(network, all));
+            for (Place place : rack.places()) {
+                List<String> own = List.of(places).contains(place) ? List.of(hop(place)) : List.of();
+                Stream.of(source(place), source6(place)).forEach(address -> wanted.put(address, own));
+            }
         }
+        await("the router has the next hops " + wanted, () -> {
+            String routes = rack.in(Rack.ROUTER, "exec ip -oneline route show table all");
+            return wanted.entrySet().stream()
+                    .allMatch(route -> nextHops(routes, route.getKey()).equals(route.getValue()));
+        });
     }
 
-    private boolean hasHostRoutes(Place place, boolean isActive) {
-        List<String> own = isActive ? List.of(place.address().substring("10.0.0.".length())) : List.of();
-        return nextHops("-4", source(place)).equals(own)
-                && nextHops("-6", source6(place)).equals(own);
+    /** The last part of a node's addresses, which is the same in both families. */
+    private static String hop(Place place) {
+        return place.address().substring("10.0.0.".length());
     }
 
-    private List<String> nextHops(String family, String vip) {
-        return Pattern.compile("via \\S*[.:](\\d+) ")
-                .matcher(rack.in(Rack.ROUTER, "ip " + family + " route show " + vip))
-                .results()
+    private static List<String> nextHops(String routes, String destination) {
+        return routes.lines()
+                .filter(route -> route.startsWith(destination + " "))
+                .flatMap(route -> NEXT_HOP.matcher(route).results())
                 .map(hop -> hop.group(1))
                 .sorted()
                 .toList();
@@ -329,9 +325,7 @@ public final class RoutedCluster implements AutoCloseable {
     }
 
     public List<String> metrics(Place place) {
-        return rack.in(place.role(), "curl -s http://127.0.0.1:9090/metrics || true")
-                .lines()
-                .toList();
+        return rack.http(place).metrics();
     }
 
     /** Waits until these nodes know each other's connections. */

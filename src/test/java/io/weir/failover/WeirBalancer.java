@@ -165,8 +165,7 @@ public final class WeirBalancer implements Balancer {
 
     /** Compares this node's state with its peers', and returns whether they agree in time. */
     public boolean synchronize() {
-        return rack.in(place.role(), "curl -s -X POST http://127.0.0.1:8081/api/v1/cluster/sync")
-                .contains("\"success\":true");
+        return rack.http(place).api("POST", "cluster/sync", "").contains("\"success\":true");
     }
 
     /**
@@ -201,9 +200,7 @@ public final class WeirBalancer implements Balancer {
     }
 
     public List<String> metrics() {
-        return rack.in(place.role(), "curl -s http://127.0.0.1:9090/metrics || true")
-                .lines()
-                .toList();
+        return rack.http(place).metrics();
     }
 
     private void await(String what, BooleanSupplier condition) {
@@ -261,9 +258,9 @@ public final class WeirBalancer implements Balancer {
 
     /** Runs a weir command with the node's configuration file, and returns the exit code. */
     public int command(String subcommand, String... options) {
-        List<String> words = new ArrayList<>(List.of("nsenter", "--net=" + rack.path(place.role()), "--"));
-        words.addAll(BuiltProgram.words(subcommand, "-c", file.toString()));
+        List<String> words = new ArrayList<>(List.of(subcommand, "-c", file.toString()));
         words.addAll(List.of(options));
-        return Run.status(words.toArray(String[]::new));
+        return DirectCommands.commandLine(rack.path(place.role()), words.toArray(String[]::new))
+                .status();
     }
 }

@@ -66,7 +66,7 @@ class BgpTest {
                     .containsPattern("2001:db8:9::/64 +yes")
                     .containsPattern("router1 +192.0.2.1 +established +1")
                     .containsPattern("router3 +10.0.0.254 +established +2");
-            assertThat(cluster.api(ONE, "GET", "'explain?client=192.0.2.200&vip=%s:%d'".formatted(Rack.VIP, Rack.PORT)))
+            assertThat(cluster.api(ONE, "GET", "explain?client=192.0.2.200&vip=%s:%d".formatted(Rack.VIP, Rack.PORT)))
                     .contains("10.9.0.1 lies in :source-networks");
 
             assertThat(cluster.api(ONE, "POST", "standby")).contains("the VIPs have left it\"");
@@ -167,7 +167,7 @@ class BgpTest {
             cluster.stopBird(ONE);
             cluster.awaitRoutes(TWO);
             assertThat(cluster.api(TWO, "POST", "standby")).contains("no other node can take the VIPs");
-            assertThatThrownBy(() -> cluster.weir(ONE, "doctor")).hasMessageContaining("BIRD does not answer");
+            assertThatThrownBy(() -> cluster.doctor(ONE)).hasMessageContaining("BIRD does not answer");
             allLive(client, CONNECTIONS);
         }
     }

@@ -3,7 +3,6 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -40,8 +39,6 @@ class ClusterLabTest {
                 chain out { type filter hook output priority 0; tcp dport 7946 drop; tcp sport 7946 drop; }
             }""";
 
-    private static final ObjectMapper JSON = new ObjectMapper();
-
     private static Lab lab;
     private static Host client;
     private static Host server;
@@ -63,7 +60,7 @@ class ClusterLabTest {
                 port(fabric, "lb2", "192.0.2.2/24", "10.80.0.3/24"));
         nodes.forEach(node -> {
             node.forward();
-            node.run("sysctl -qw net.ipv4.conf.all.send_redirects=0 net.ipv4.conf.eth0.send_redirects=0");
+            node.sysctl("net.ipv4.conf.all.send_redirects=0", "net.ipv4.conf.eth0.send_redirects=0");
         });
         Backend.start(server, "web1", 8080);
         take(node(1));
@@ -149,15 +146,11 @@ class ClusterLabTest {
     }
 
     private static JsonNode get(int node, String path) {
-        return ask(node, "", path);
+        return console(node).get(path);
     }
 
-    private static JsonNode ask(int node, String options, String path) {
-        try {
-            return JSON.readTree(node(node).run("curl -s " + options + " http://127.0.0.1:8081/api/v1/" + path));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
+    private static Console console(int node) {
+        return new Console(node(node));
     }
 
     @Test
@@ -179,7 +172,7 @@ class ClusterLabTest {
                             .run("curl -s http://127.0.0.1:8081/ready")
                             .contains("\"ready\":true"));
         }
-        assertThat(ask(1, "-X POST", "cluster/sync").path("message").asText())
+        assertThat(console(1).post("cluster/sync", "").path("message").asText())
                 .isEqualTo("facts and connections compared: in sync with lb-2");
     }
 
@@ -189,12 +182,12 @@ class ClusterLabTest {
         String target = SERVER + ":8080";
         drain(1, target);
         Await.until("the other drains too", () -> drained(2, target));
-        ask(1, "-X DELETE", "drains/" + target);
+        console(1).delete("drains/" + target);
         Await.until("the other serves again", () -> !drained(2, target));
     }
 
     private static void drain(int node, String target) {
-        ask(node, "-H 'Content-Type: application/json' -d '{\"target\": \"" + target + "\"}'", "drains");
+        console(node).post("drains", "{\"target\": \"" + target + "\"}");
     }
 
     private static boolean drained(int node, String target) {
@@ -238,7 +231,7 @@ class ClusterLabTest {
             lead(node(1));
             assertThat(first.ask()).isEqualTo("web1");
         }
-        ask(2, "-X DELETE", "drains/" + target);
+        console(2).delete("drains/" + target);
         Await.until("both serve again", () -> !drained(1, target) && !drained(2, target));
     }
 
@@ -295,7 +288,7 @@ class ClusterLabTest {
                     "its owner tells it",
                     () -> get(1, "cluster/status").at("/sync/own").asInt() == 1);
             JsonNode explained =
-                    get(2, "'explain?client=192.0.2.10:" + conversation.local().getPort() + "&vip=" + VIP + ":80'");
+                    get(2, "explain?client=192.0.2.10:" + conversation.local().getPort() + "&vip=" + VIP + ":80");
             assertThat(explained.path("steps").toString()).contains("lb-1 carries it, and this node has a replica");
             assertThat(explained.path("target").asText()).isEqualTo(SERVER + ":8080");
 

@@ -121,9 +121,7 @@ class PairTest {
                 .contains(Rack.VIP + "/", Rack.VIP6 + "/", Rack.GATEWAY + "/", Rack.GATEWAY6 + "/");
         Await.until(
                 "weir knows it",
-                () -> drill.rack()
-                        .in(Place.TWO.role(), "curl -s http://127.0.0.1:9090/metrics")
-                        .contains("lb_vip_role{instance=\"clients\",role=\"master\"} 1"));
+                () -> weir(Place.TWO).metrics().contains("lb_vip_role{instance=\"clients\",role=\"master\"} 1"));
         assertThat(ask("status")).contains("{\"instance\":\"clients\",\"role\":\"master\",");
         assertThat(ask("events/recent")).contains("\"vip-master\"");
         drill.recover();
@@ -236,7 +234,7 @@ class PairTest {
 
     /** Sends a request to the second node's admin API, and returns the answer. */
     private static String ask(String path) {
-        return drill.rack().in(Place.TWO.role(), "curl -s http://127.0.0.1:8081/api/v1/" + path);
+        return drill.rack().http(Place.TWO).api("GET", path, "");
     }
 
     /** The output of the readiness check that keepalived runs. */

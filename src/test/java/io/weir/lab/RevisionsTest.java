@@ -3,6 +3,7 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.failover.LocalHttp;
 import io.weir.node.host.PinLock;
 import io.weir.testing.BuiltProgram;
 import io.weir.testing.LabTest;
@@ -347,8 +348,7 @@ class RevisionsTest {
     }
 
     private static String run(Host host, String... words) {
-        Program.End end =
-                host.start(BuiltProgram.words(words).toArray(String[]::new)).end();
+        Program.End end = host.weir(words);
         return String.join("\n", end.output()) + String.join("\n", end.errors());
     }
 
@@ -360,10 +360,8 @@ class RevisionsTest {
     }
 
     private static String api(int node, String path, String body) {
-        return HOSTS[node]
-                .run("curl -sS -H 'X-API-Key: " + Lab.KEY + "' http://127.0.0.1:8081/api/v1/" + path
-                        + (body.isEmpty() ? "" : " -H 'Content-Type: application/json' -d '" + body + "'"))
-                .strip();
+        return new LocalHttp(Path.of("/run/netns", HOSTS[node].namespace()))
+                .api(body.isEmpty() ? "GET" : "POST", path, body, "X-API-Key: " + Lab.KEY);
     }
 
     private static List<String> servers() throws IOException {
