@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.lab.Site.Frames;
-import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -12,13 +11,13 @@ import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests that another local user, a neighbour on the link and a web page can neither control nor read a node. */
-@LabTest
-class OutsidersTest {
+abstract class OutsiderCases {
 
     private static final String SOMEBODY = "setpriv --reuid=65534 --regid=65534 --clear-groups ";
     private static final int API = 8081;
@@ -27,27 +26,25 @@ class OutsidersTest {
     private static final int OTHER_PORT = 7777;
     private static final int TIMEOUT_MS = 1500;
 
-    private static Site site;
-    private static Weir weir;
-    private static Program node;
-    private static Path log;
+    private final RestartableNode node;
+    private final Site site;
+    private final Weir weir;
+    private final Path log;
 
-    @BeforeAll
-    static void start() {
-        site = Site.twoArm(1, Frames.OFFLOADED);
-        weir = new Weir(site.balancer(), "weir");
-        log = site.lab().file("access.log");
-        node = weir.begin(config(weir, ""));
-        node.await(line -> line.contains(" ready: "));
+    OutsiderCases(RestartableNode node) {
+        this.node = node;
+        this.site = node.control().site();
+        this.weir = node.control().weir();
+        this.log = site.lab().file("access.log");
     }
 
-    @AfterAll
-    static void close() {
-        site.close();
+    @BeforeEach
+    void serve() {
+        node.serve(config(weir, node.settings()));
     }
 
     /** Returns a configuration with two listeners: one for a remote target, and one for a target on loopback. */
-    private static String config(Weir weir, String settings) {
+    private String config(Weir weir, String settings) {
         return """
                 {:proxies
                  [{:name "web" :listen {:interfaces ["front"] :address "%1$s" :port %2$d}
@@ -74,7 +71,7 @@ class OutsidersTest {
 
         assertThat(readable(log.getParent() + " -type f")).contains("weir.edn").doesNotContain("access.log");
         assertThat(readable(weir.pins() + " -not -path '*/links*'")).isEmpty();
-        assertThat(locked(node)).isNotEmpty().allSatisfy(inode -> {
+        assertThat(locked(node.process())).isNotEmpty().allSatisfy(inode -> {
             assertThat(site.balancer().run("find /run/weir -inum " + inode)).isNotEmpty();
             assertThat(readable("/run/weir -inum " + inode))
                     .as("what cannot be opened cannot be locked")
@@ -121,9 +118,7 @@ class OutsidersTest {
                         + " sysctl -qw net.ipv4.conf.all.route_localnet=1 net.ipv4.conf.eth0.route_localnet=1");
 
         assertThat(ask(Site.VIP_V4, LOCAL_PORT)).as("by the listener").isEqualTo("local");
-        for (int port : List.of(Site.SERVER_PORT, OTHER_PORT, API, METRICS)) {
-            assertUnanswered("127.0.0.1", port);
-        }
+        assertUnanswered("127.0.0.1", Site.SERVER_PORT, OTHER_PORT, API, METRICS);
         assertThat(call("--interface 192.0.2.1 ", "status"))
                 .as("by the host itself from another of its addresses")
                 .isEqualTo("200");
@@ -133,19 +128,15 @@ class OutsidersTest {
     void a_neighbour_cannot_reach_other_ports_of_a_target_if_protect_targets_is_set() throws Exception {
         Backend.start(site.serverHost(1), "past", OTHER_PORT);
         String target = site.serverV4(1).address().toString();
-        node.await(line -> line.contains("reach every port of " + target));
+        node.process().await(line -> line.contains("reach every port of " + target));
         assertThat(ask(target, OTHER_PORT)).isEqualTo("past");
 
-        try {
-            assertThat(weir.reload(config(weir, ":protect-targets true")).status())
-                    .isZero();
+        assertThat(weir.reload(config(weir, node.settings() + " :protect-targets true"))
+                        .status())
+                .isZero();
 
-            assertUnanswered(target, OTHER_PORT);
-            assertUnanswered(target, Site.SERVER_PORT);
-            assertThat(ask(Site.VIP_V4, Site.PORT)).isEqualTo("web1");
-        } finally {
-            weir.reconfigure(config(weir, ""));
-        }
+        assertUnanswered(target, OTHER_PORT, Site.SERVER_PORT);
+        assertThat(ask(Site.VIP_V4, Site.PORT)).isEqualTo("web1");
     }
 
     @Test
@@ -175,11 +166,16 @@ class OutsidersTest {
         }
     }
 
-    private void assertUnanswered(String address, int port) {
+    /** Tries all ports at the same time, because each attempt takes the whole timeout. */
+    private void assertUnanswered(String address, Integer... ports) {
         InetAddress any = new InetSocketAddress(0).getAddress();
-        assertThatThrownBy(() -> Conversation.tcp(site.client(), any, address, port, TIMEOUT_MS)
-                        .close())
-                .as("%s:%d", address, port)
-                .isInstanceOf(SocketTimeoutException.class);
+        Queue<Integer> untried = new ConcurrentLinkedQueue<>(List.of(ports));
+        Crowd.repeat(ports.length, () -> {
+            int port = untried.remove();
+            return assertThatThrownBy(() -> Conversation.tcp(site.client(), any, address, port, TIMEOUT_MS)
+                            .close())
+                    .as("%s:%d", address, port)
+                    .isInstanceOf(SocketTimeoutException.class);
+        });
     }
 }

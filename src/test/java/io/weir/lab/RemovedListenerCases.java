@@ -4,48 +4,33 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.testing.LabTest;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what happens to open connections when the last listener on their interface is removed. */
-@LabTest
-class RemovedListenerTest {
+abstract class RemovedListenerCases {
 
-    private static ControlSite control;
-    private static Weir weir;
-    private static Program node;
+    private final RestartableNode node;
+    private final ControlSite control;
+    private final Weir weir;
 
-    @BeforeAll
-    static void start() {
-        control = ControlSite.with(2);
-        weir = control.weir();
-        run(control.config(control.targets(100), "", ""));
-    }
-
-    @AfterAll
-    static void stop() {
-        control.close();
-    }
-
-    private static void run(String config) {
-        node = weir.begin(config);
-        node.await(line -> line.contains(" ready: "));
+    RemovedListenerCases(RestartableNode node) {
+        this.node = node;
+        this.control = node.control();
+        this.weir = control.weir();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"removed", "moved"})
     void an_interface_without_listeners_stays_attached_across_a_restart_until_its_connections_end(String change)
             throws Exception {
-        String before = control.config(control.targets(100), "", "");
+        String before = node.config(control.targets(100));
         String after = change.equals("moved")
                 ? before.replace("\"front\"", "\"back1\"")
                 : before.replaceFirst("(?s):proxies .*:settings", ":proxies [] :settings");
-        weir.reconfigure(before);
+        node.serve(before);
         try (Conversation open = control.open()) {
             assertThat(open.ask()).isEqualTo("web1");
 
@@ -54,8 +39,8 @@ class RemovedListenerTest {
             assertThat(open.ask()).isEqualTo("web1");
             assertThat(control.ask()).isEqualTo(ControlSite.NOBODY);
 
-            node.kill();
-            run(after);
+            node.process().kill();
+            node.start(after);
             assertThat(open.ask()).isEqualTo("web1");
             assertThat(control.ask()).isEqualTo(ControlSite.NOBODY);
             assertThat(front())
@@ -69,16 +54,16 @@ class RemovedListenerTest {
 
     @Test
     void a_connection_survives_if_its_proxy_leaves_the_interface_and_no_listener_remains() throws Exception {
-        String web = control.config(control.targets(100), "", "");
+        String web = node.config(control.targets(100));
         String moved = web.replace("\"front\"", "\"back1\"");
         String other = ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"
                 .formatted(control.targets(100));
-        weir.reconfigure(web.replace(":proxies [", other));
+        node.serve(web.replace(":proxies [", other));
         try (Conversation open = control.open()) {
             assertThat(open.ask()).isEqualTo("web1");
 
-            node.kill();
-            run(moved.replace(":proxies [", other));
+            node.process().kill();
+            node.start(moved.replace(":proxies [", other));
             weir.write(moved);
             control.console().post("reload", "");
             assertThat(open.ask()).isEqualTo("web1");
@@ -88,9 +73,9 @@ class RemovedListenerTest {
 
     @Test
     void a_drain_waits_for_connections_that_were_opened_before_the_listener_port_changed() throws Exception {
-        // Only this test uses the second server, so the drain neither counts nor affects other tests' connections.
-        String before = control.config("\"" + control.site().serverV4(2) + "\"", "", "");
-        weir.reconfigure(before);
+        // No other test of this group uses the second server, so the drain does not affect their connections.
+        String before = node.config("\"" + control.site().serverV4(2) + "\"");
+        node.serve(before);
         try (Conversation open = control.open()) {
             assertThat(open.ask()).isEqualTo("web2");
             weir.write(before.replaceFirst(":port " + Site.PORT, ":port 81"));
@@ -104,9 +89,10 @@ class RemovedListenerTest {
         Await.until(
                 "the drain is complete",
                 () -> control.console().get("drains").at("/0/status").asText().equals("completed"));
+        control.console().delete("drains/" + control.site().serverV4(2));
     }
 
-    private static List<JsonNode> front() {
+    private List<JsonNode> front() {
         return control.console()
                 .get("interfaces")
                 .valueStream()

@@ -1,0 +1,72 @@
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+/** Tests targets that are configured by host name. dnsmasq is the host's only DNS server. */
+abstract class NamedTargetCases {
+
+    private static final String TARGET = "{:host \"web.site.test\" :port 8080 :weight 100 :dns-refresh-seconds 1}";
+
+    private final RestartableNode node;
+
+    NamedTargetCases(RestartableNode node) {
+        this.node = node;
+    }
+
+    @Test
+    void a_dns_change_redirects_new_connections_and_keeps_established_ones() throws Exception {
+        ControlSite control = node.control();
+        Program server = Dnsmasq.serve(control.site().balancer(), record(control, 1));
+        node.start(node.config(TARGET));
+        try (Conversation established = control.open()) {
+            assertThat(established.ask()).isEqualTo("web1");
+
+            server.stop();
+            server = Dnsmasq.serve(control.site().balancer(), record(control, 2));
+            Await.until(
+                    "new connections go where the name is", () -> control.ask().equals("web2"));
+            assertThat(established.ask()).isEqualTo("web1");
+
+            server.stop();
+            String address = control.site().serverV4(2).address().toString();
+            Await.until("the address is stored", () -> read(node.dnsCache()).contains(address));
+            node.process().kill();
+            node.start(node.config(TARGET));
+            assertThat(control.ask()).isEqualTo("web2");
+            assertThat(established.ask()).isEqualTo("web1");
+        }
+        Proof.say("a name moved, its server died and weir started again; one connection lived through it all");
+    }
+
+    @Test
+    void an_unresolvable_name_fails_the_start_and_leaves_nothing_behind() {
+        try (ControlSite control = ControlSite.with(1)) {
+            Dnsmasq.serve(control.site().balancer(), "10.0.0.1 other.site.test\n");
+            Program.End end = new RestartableNode(control)
+                    .begin(control.config(TARGET, "", ""))
+                    .end();
+            assertThat(end.status()).as("not 2, after which systemd gives up").isEqualTo(1);
+            assertThat(end.errors())
+                    .anyMatch(line ->
+                            line.matches(".*weir\\.edn:[0-9]+: proxies\\[0]\\.default-target\\[0]\\.host: no address is"
+                                    + " known for the target web\\.site\\.test: no such name; correct the name, .*"));
+            assertThat(control.weir().pins()).doesNotExist();
+        }
+    }
+
+    private static String record(ControlSite control, int number) {
+        return control.site().serverV4(number).address() + " web.site.test\n";
+    }
+
+    private static String read(Path file) {
+        try {
+            return Files.readString(file);
+        } catch (java.io.IOException missing) {
+            return "";
+        }
+    }
+}

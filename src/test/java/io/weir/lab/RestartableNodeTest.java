@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import io.weir.testing.LabTest;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.ClassOrderer;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.TestClassOrder;
+
+/** Runs groups of tests that restart their node. Each group takes over the process that the previous one started. */
+@LabTest
+@TestClassOrder(ClassOrderer.OrderAnnotation.class)
+class RestartableNodeTest {
+
+    private static RestartableNode node;
+
+    @BeforeAll
+    static void prepare() {
+        node = new RestartableNode(ControlSite.with(2));
+    }
+
+    @AfterAll
+    static void stop() {
+        node.control().close();
+    }
+
+    /** Runs first, because it tests the first start. */
+    @Nested
+    @Order(1)
+    class NamedTargets extends NamedTargetCases {
+        NamedTargets() {
+            super(node);
+        }
+    }
+
+    @Nested
+    @Order(2)
+    class RemovedListeners extends RemovedListenerCases {
+        RemovedListeners() {
+            super(node);
+        }
+    }
+
+    /** Runs last, because it changes the client's routes. */
+    @Nested
+    @Order(3)
+    class Outsiders extends OutsiderCases {
+        Outsiders() {
+            super(node);
+        }
+    }
+}
