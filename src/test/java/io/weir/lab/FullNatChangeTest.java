@@ -4,7 +4,6 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.cli.PinnedNode;
 import io.weir.lab.Conversation.Seen;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
@@ -19,9 +18,13 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /** Tests full NAT connections across mode changes, restarts, table resizes and source port exhaustion. */
 @LabTest
@@ -42,72 +45,9 @@ class FullNatChangeTest {
         }
     }
 
-    /** Reloads the node. Throws if the node refuses the configuration. */
-    private static void reload(Office office, String proxies) {
-        office.weir.write(office.configuration(proxies, ""));
-        office.weir.directly(PinnedNode::reload);
-    }
-
     private static void assertUnchanged(Map<Conversation, Seen> all) throws IOException {
         for (Conversation one : all.keySet()) {
             assertThat(one.seen()).isEqualTo(all.get(one));
-        }
-    }
-
-    @Test
-    void connections_keep_their_source_address_across_reconfiguration_and_restarts() throws IOException {
-        try (Office office = new Office(XdpMode.TC)) {
-            Backend.start(office.near, "near", Site.SERVER_PORT);
-            office.near.route(Office.CLIENT.v4(), Office.BALANCER.v4());
-            office.near.route(Office.CLIENT.v6(), Office.BALANCER.v6());
-            office.balancer.forward();
-            Map<Conversation, Seen> all = new HashMap<>();
-            Program node = office.run(proxies(""), "");
-            open(office.client, all, Office.CLIENT);
-
-            String listed = ":mode :full-nat :source-addresses [\"192.0.2.81\" \"2001:db8::81\"]";
-            reload(office, proxies(listed));
-            open(office.client, all, Office.SPARE);
-            assertUnchanged(all);
-
-            reload(office, proxies(":hairpin true"));
-            open(office.client, all, Office.CLIENT);
-            open(office.neighbour, all, Office.VIP);
-            open(office.near, all, Office.VIP);
-            assertUnchanged(all);
-
-            node.kill();
-            open(office.neighbour, all, Office.VIP);
-            assertUnchanged(all);
-
-            office.run(proxies(""), ":max-connections 200000");
-            open(office.client, all, Office.CLIENT);
-            assertUnchanged(all);
-        }
-    }
-
-    @Test
-    void half_of_the_ports_are_reserved_for_full_nat_if_the_ephemeral_range_covers_all_ports() throws IOException {
-        try (Office office = new Office(XdpMode.TC)) {
-            Backend.start(office.near, "near", Site.SERVER_PORT);
-            office.balancer.run(
-                    "sysctl -qw net.ipv4.ip_local_port_range='1024 65535' net.ipv4.ip_local_reserved_ports=2000");
-            Program node = office.run(proxies(":mode :full-nat"), "");
-
-            assertThat(reserved(office)).isEqualTo("2000,32768-65535");
-            try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, Site.PORT)) {
-                assertThat(open.seen().client().getPort()).isGreaterThanOrEqualTo(32_768);
-            }
-            office.balancer.run(
-                    "sysctl -qw net.ipv4.ip_local_port_range='32768 60999'; ip address add 192.0.2.2/32 dev eth0");
-            Await.until("the host has its ports again", () -> reserved(office).equals("2000"));
-            office.balancer.run(
-                    "sysctl -qw net.ipv4.ip_local_port_range='1024 65535'; ip address del 192.0.2.2/32 dev eth0");
-            Await.until("they are reserved again", () -> !reserved(office).equals("2000"));
-            node.stop();
-            office.weir.detach();
-            assertThat(reserved(office)).isEqualTo("2000");
-            assertThat(office.balancer.run("ip -o link")).doesNotContain("weir-");
         }
     }
 
@@ -150,59 +90,143 @@ class FullNatChangeTest {
         }
     }
 
-    private static String reserved(Office office) {
-        return office.balancer.run("sysctl -n net.ipv4.ip_local_reserved_ports").strip();
-    }
-
-    /** These tests share a node. */
+    /** Each of these tests takes over the process that the previous one started. */
     @Nested
-    class LostState {
+    @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+    @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+    class Restarts {
 
         private static final int TO_CONTAINER = 81;
-        private static final String PROXIES = proxies(":mode :full-nat")
+        private static final String LARGER_TABLE = ":max-connections 200000";
+        private static final String FULL_NAT = proxies(":mode :full-nat")
                 + Office.proxies(TO_CONTAINER, Office.CONTAINER, Site.SERVER_PORT, ":mode :full-nat");
 
-        private static Office office;
-        private static Program node;
+        private Office office;
+        private Program node;
 
         @BeforeAll
-        static void run() {
+        void prepare() {
             office = new Office(XdpMode.TC);
             List.of(office.near, office.container).forEach(host -> Backend.start(host, host.role(), Site.SERVER_PORT));
-            node = office.run(PROXIES, "");
         }
 
         @AfterAll
-        static void close() {
+        void close() {
             office.close();
         }
 
         @Test
+        @Order(1)
+        void connections_keep_their_source_address_across_reconfiguration_and_restarts() throws IOException {
+            Map<Conversation, Seen> all = new HashMap<>();
+            office.near.route(Office.CLIENT.v4(), Office.BALANCER.v4());
+            office.near.route(Office.CLIENT.v6(), Office.BALANCER.v6());
+            office.balancer.forward();
+            try {
+                node = office.run(proxies(""), "");
+                open(office.client, all, Office.CLIENT);
+
+                reload(proxies(":mode :full-nat :source-addresses [\"192.0.2.81\" \"2001:db8::81\"]"), "");
+                open(office.client, all, Office.SPARE);
+                assertUnchanged(all);
+
+                reload(proxies(":hairpin true"), "");
+                open(office.client, all, Office.CLIENT);
+                open(office.neighbour, all, Office.VIP);
+                open(office.near, all, Office.VIP);
+                assertUnchanged(all);
+
+                node.kill();
+                open(office.neighbour, all, Office.VIP);
+                assertUnchanged(all);
+
+                node = office.run(proxies(""), LARGER_TABLE);
+                open(office.client, all, Office.CLIENT);
+                assertUnchanged(all);
+            } finally {
+                all.keySet().forEach(Conversation::close);
+                office.near.ip("route del " + Office.CLIENT.v4(), "route del " + Office.CLIENT.v6());
+                office.balancer.sysctl("net.ipv4.ip_forward=0", "net.ipv6.conf.all.forwarding=0");
+            }
+        }
+
+        @Test
+        @Order(2)
         void udp_flows_switch_to_the_new_source_address_when_the_old_address_is_replaced() throws IOException {
+            serveFullNat();
             try (Conversation udp = Conversation.udp(office.client, Site.VIP_V4, TO_CONTAINER)) {
                 udp.seen();
                 assertThat(udp.seen().address()).isEqualTo("172.17.0.1");
 
-                office.balancer.run("sysctl -qw net.ipv4.conf.container.promote_secondaries=1");
-                office.balancer.run("ip address add 172.17.0.9/24 dev container");
-                office.balancer.run("ip address del 172.17.0.1/24 dev container");
+                office.balancer.sysctl("net.ipv4.conf.container.promote_secondaries=1");
+                office.balancer.ip(
+                        "address add 172.17.0.9/24 dev container", "address del 172.17.0.1/24 dev container");
                 Await.until(
                         "the target sees the new address",
                         () -> office.client.in(udp::seen).address().equals("172.17.0.9"));
             }
         }
 
+        /** The client is a host that no other test uses, so that only this connection can count a timeout. */
         @Test
+        @Order(3)
         void a_connection_is_reset_immediately_if_the_data_path_has_lost_its_flow() throws IOException {
-            try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, Site.PORT)) {
+            serveFullNat();
+            try (Conversation open = Conversation.tcp(office.far, Site.VIP_V4, Site.PORT)) {
                 open.seen();
                 node.stop();
                 office.weir.directly(pinned -> pinned.detach(false));
-                node = office.run(PROXIES, "");
+                startWithAllPortsEphemeral();
 
                 assertThatThrownBy(open::seen).hasMessage("Connection reset");
-                assertThat(SniSite.counted(office.client, "TcpExtTCPTimeouts")).isZero();
+                assertThat(SniSite.counted(office.far, "TcpExtTCPTimeouts")).isZero();
             }
+        }
+
+        @Test
+        @Order(4)
+        void half_of_the_ports_are_reserved_for_full_nat_if_the_ephemeral_range_covers_all_ports() throws IOException {
+            if (node == null || !node.isAlive()) {
+                startWithAllPortsEphemeral();
+            }
+
+            assertThat(reserved()).isEqualTo("2000,32768-65535");
+            try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, Site.PORT)) {
+                assertThat(open.seen().client().getPort()).isGreaterThanOrEqualTo(32_768);
+            }
+            office.balancer.sysctl("net.ipv4.ip_local_port_range=32768 60999");
+            office.balancer.ip("address add 192.0.2.2/32 dev eth0");
+            Await.until("the host has its ports again", () -> reserved().equals("2000"));
+            office.balancer.sysctl("net.ipv4.ip_local_port_range=1024 65535");
+            office.balancer.ip("address del 192.0.2.2/32 dev eth0");
+            Await.until("they are reserved again", () -> !reserved().equals("2000"));
+            node.stop();
+            office.weir.detach();
+            assertThat(reserved()).isEqualTo("2000");
+            assertThat(office.balancer.run("ip -o link")).doesNotContain("weir-");
+        }
+
+        private void serveFullNat() {
+            if (node == null) {
+                node = office.run(FULL_NAT, LARGER_TABLE);
+            } else {
+                reload(FULL_NAT, LARGER_TABLE);
+            }
+        }
+
+        private void startWithAllPortsEphemeral() {
+            office.balancer.sysctl("net.ipv4.ip_local_port_range=1024 65535", "net.ipv4.ip_local_reserved_ports=2000");
+            node = office.run(FULL_NAT, "");
+        }
+
+        private void reload(String proxies, String settings) {
+            office.weir.reconfigure(office.configuration(proxies, settings));
+        }
+
+        private String reserved() {
+            return office.balancer
+                    .run("sysctl -n net.ipv4.ip_local_reserved_ports")
+                    .strip();
         }
     }
 
