@@ -55,6 +55,8 @@ class PoolTest {
             {:name "own" :listen {:port 8011} :default-target ["10.80.1.2:8011" "10.80.3.2:8011"]}
             """;
 
+    private static final int LONG_LIST = 100_000;
+
     private static Site site;
     private static Weir weir;
     private static Console console;
@@ -67,7 +69,7 @@ class PoolTest {
         console = new Console(site.balancer());
         serve(8006, 1, 2);
         site.client().address("eth0", "192.0.2.11/24");
-        deny("192.0.2.11");
+        deny(LONG_LIST, "192.0.2.11");
         run();
     }
 
@@ -87,11 +89,11 @@ class PoolTest {
         node.await(line -> line.contains(" ready: "));
     }
 
-    private static void deny(String client) {
+    private static void deny(int prefixes, String client) {
         site.lab()
                 .write(
                         "denied",
-                        IntStream.range(0, 100_000)
+                        IntStream.range(0, prefixes)
                                 .mapToObj(n -> (20 + (n >> 16)) + "." + (n >> 8 & 255) + "." + (n & 255) + ".0/24\n")
                                 .collect(Collectors.joining("", "# scanners\n", client + "\n")));
     }
@@ -141,7 +143,7 @@ class PoolTest {
     }
 
     @Test
-    @Order(9)
+    @Order(8)
     void without_failback_a_backup_server_keeps_serving_after_the_primary_recovers() throws IOException {
         assertThat(reason("db", 2)).isEqualTo("backup, standing by");
         try (SocketChannel waiting =
@@ -179,6 +181,7 @@ class PoolTest {
         node.kill();
         run();
 
+        assertDenied("192.0.2.11");
         assertThat(Stream.of(8007, 8020, 8029, 8007).map(PoolTest::ask)).containsOnly("web1");
         assertThat(reason("control", 1)).contains("keeps its stored clients");
         // The entry shows the port of the latest connection. Connections within one kernel tick have the same
@@ -219,22 +222,29 @@ class PoolTest {
         assertThat(ask(8009)).isEqualTo(freed);
     }
 
+    /** Runs first, and leaves a short list, because every later change and start would process the long one again. */
     @Test
-    @Order(8)
+    @Order(0)
     void a_deny_list_of_100000_prefixes_blocks_a_client_and_is_read_again_on_reload() throws IOException {
         serve(8010, 1);
         InetAddress other = InetAddress.ofLiteral("192.0.2.11");
-        assertThatThrownBy(() -> Conversation.tcp(site.client(), other, Site.VIP_V4, 8010, 200))
-                .isInstanceOf(SocketTimeoutException.class);
+        assertDenied("192.0.2.11");
         Conversation established = open(8010);
 
-        deny(Site.CLIENT_V4);
+        deny(LONG_LIST, Site.CLIENT_V4);
         console.post("reload", "");
         assertThat(server(site.lab().closes(Conversation.tcp(site.client(), other, Site.VIP_V4, 8010, 5000))))
                 .isEqualTo("web1");
         assertThat(server(established)).isEqualTo("web1");
-        assertThatThrownBy(() ->
-                        Conversation.tcp(site.client(), InetAddress.ofLiteral(Site.CLIENT_V4), Site.VIP_V4, 8010, 200))
+        assertDenied(Site.CLIENT_V4);
+
+        deny(10, "192.0.2.11");
+        console.post("reload", "");
+        assertThat(ask(8010)).isEqualTo("web1");
+    }
+
+    private static void assertDenied(String client) {
+        assertThatThrownBy(() -> Conversation.tcp(site.client(), InetAddress.ofLiteral(client), Site.VIP_V4, 8010, 200))
                 .isInstanceOf(SocketTimeoutException.class);
     }
 
@@ -330,6 +340,8 @@ class PoolTest {
     }
 
     private static List<String> command(String... words) {
-        return weir.start(List.of(), words).finish();
+        Program.End end = weir.command(words);
+        assertThat(end.status()).as("%s", end).isZero();
+        return end.output();
     }
 }
