@@ -1,35 +1,47 @@
 package io.weir.lab;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.zip.CRC32C;
 
-/** A curl download whose speed the test controls. Data beyond the allowed amount waits in the server's socket. */
+/** An HTTP download whose speed the test controls. Data beyond the allowed amount waits in the sockets. */
 final class Download {
 
-    private final Program curl;
-    private final Path headers;
+    private final SocketChannel channel;
     private final Thread reader;
     private final CRC32C checksum = new CRC32C();
+    private final StringBuffer headers = new StringBuffer();
+    private final List<Exception> failures = new ArrayList<>();
     private long allowed;
     private long received;
 
-    private Download(Program curl, Path headers) {
-        this.curl = curl;
-        this.headers = headers;
+    private Download(SocketChannel channel) {
+        this.channel = channel;
         this.reader = Thread.ofPlatform().daemon().start(this::read);
     }
 
     static Download start(Host client, String url) {
-        Path headers = client.lab().file("headers-" + System.nanoTime());
-        Program curl = Program.startForBytes(
-                "curl",
-                client.words(java.util.List.of("curl", "-sSgN", "--no-keepalive", "-D", headers.toString(), url)));
-        return new Download(client.lab().closes(curl), headers);
+        URI uri = URI.create(url);
+        SocketChannel channel = client.lab().closes(client.in(SocketChannel::open));
+        try {
+            channel.socket().connect(new InetSocketAddress(uri.getHost(), uri.getPort()), (int) Await.LONG.toMillis());
+            // An HTTP/1.0 response ends when the server closes the connection.
+            channel.write(US_ASCII.encode("GET " + uri.getPath() + " HTTP/1.0\r\n\r\n"));
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+        Download download = new Download(channel);
+        client.lab().<AutoCloseable>closes(download.reader::interrupt);
+        return download;
     }
 
     /** Lets the download read this many more bytes. Returns without waiting for them. */
@@ -40,8 +52,9 @@ final class Download {
 
     /** Waits until all allowed bytes have arrived. */
     void awaitAllowed() {
-        Await.until("the download goes on; curl said " + curl.errors(), () -> {
+        Await.until("the download continues", () -> {
             synchronized (this) {
+                assertThat(failures).isEmpty();
                 return received >= allowed;
             }
         });
@@ -49,45 +62,44 @@ final class Download {
 
     /** The server that sends the file. */
     String server() {
-        try {
-            return Files.readAllLines(headers).stream()
-                    .filter(line -> line.startsWith("X-Server: "))
-                    .map(line -> line.substring("X-Server: ".length()).strip())
-                    .findFirst()
-                    .orElseThrow();
-        } catch (IOException failed) {
-            throw new java.io.UncheckedIOException(failed);
-        }
+        return headers.toString()
+                .lines()
+                .filter(line -> line.startsWith("X-Server: "))
+                .map(line -> line.substring("X-Server: ".length()).strip())
+                .findFirst()
+                .orElseThrow();
     }
 
     boolean isRunning() {
-        return curl.isAlive();
+        return reader.isAlive();
     }
 
     /** Downloads the rest and compares the file. */
     void finish(Nginx.Asset asset) throws InterruptedException {
         allow(Long.MAX_VALUE / 2);
-        assertThat(curl.end()).isEqualTo(new Program.End(0, java.util.List.of(), java.util.List.of()));
-        reader.join();
+        assertThat(reader.join(Await.LONG)).as("the download has ended").isTrue();
+        assertThat(failures).isEmpty();
         assertThat(received).isEqualTo(asset.bytes());
         assertThat(checksum.getValue()).as("checksum").isEqualTo(asset.checksum());
     }
 
     private void read() {
-        byte[] buffer = new byte[1 << 16];
-        try (InputStream bytes = curl.bytes()) {
-            while (true) {
-                int count = bytes.read(buffer, 0, permission(buffer.length));
-                if (count < 0) {
-                    return;
-                }
-                checksum.update(buffer, 0, count);
+        ByteBuffer buffer = ByteBuffer.allocateDirect(1 << 18);
+        try (channel) {
+            while (headers.indexOf("\r\n\r\n") < 0
+                    && channel.read(buffer.clear().limit(1)) > 0) {
+                headers.append((char) buffer.get(0));
+            }
+            while (channel.read(buffer.clear().limit(permission(buffer.capacity()))) > 0) {
+                checksum.update(buffer.flip());
                 synchronized (this) {
-                    received += count;
+                    received += buffer.limit();
                 }
             }
-        } catch (IOException | InterruptedException ended) {
-            // the process has ended, so there is no more data
+        } catch (IOException | InterruptedException failed) {
+            synchronized (this) {
+                failures.add(failed);
+            }
         }
     }
 
