@@ -73,15 +73,15 @@ abstract class RemovedListenerCases {
 
     @Test
     void a_drain_waits_for_connections_that_were_opened_before_the_listener_port_changed() throws Exception {
-        // No other test of this group uses the second server, so the drain does not affect their connections.
-        String before = node.config("\"" + control.site().serverV4(2) + "\"");
+        // Only this test uses the third server, so the drain neither counts nor affects other tests' connections.
+        String before = node.config("\"" + control.site().serverV4(3) + "\"");
         node.serve(before);
         try (Conversation open = control.open()) {
-            assertThat(open.ask()).isEqualTo("web2");
+            assertThat(open.ask()).isEqualTo("web3");
             weir.write(before.replaceFirst(":port " + Site.PORT, ":port 81"));
             control.console().post("reload", "");
 
-            control.console().post("drains", "{\"target\":\"" + control.site().serverV4(2) + "\"}");
+            control.console().post("drains", "{\"target\":\"" + control.site().serverV4(3) + "\"}");
             JsonNode drain = control.console().get("drains").get(0);
             assertThat(drain.required("status").asText()).isEqualTo("draining");
             assertThat(drain.required("current-connections").asInt()).isOne();
@@ -89,7 +89,6 @@ abstract class RemovedListenerCases {
         Await.until(
                 "the drain is complete",
                 () -> control.console().get("drains").at("/0/status").asText().equals("completed"));
-        control.console().delete("drains/" + control.site().serverV4(2));
     }
 
     private List<JsonNode> front() {

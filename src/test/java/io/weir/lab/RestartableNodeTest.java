@@ -18,7 +18,7 @@ class RestartableNodeTest {
 
     @BeforeAll
     static void prepare() {
-        node = new RestartableNode(ControlSite.with(2));
+        node = new RestartableNode(ControlSite.with(3));
     }
 
     @AfterAll
