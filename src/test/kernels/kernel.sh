@@ -90,4 +90,21 @@ with_dependencies() {
         name == module { sub(/:/, "", $1); for (i = NF; i > 0; i--) print $i; exit }' "$2"
 }
 
-pack_initramfs() { (cd "$1" && find . | cpio --quiet -o -H newc | gzip -1); }
+# Prints the file to boot: the kernel's ELF image, extracted into DIRECTORY, if qemu can boot that (PVH), and otherwise the kernel itself.
+# An emulated kernel needs several seconds to decompress itself.
+#   bootable_kernel VMLINUZ DIRECTORY
+bootable_kernel() {
+    local sectors offset
+    if grep -qsx CONFIG_PVH=y "${1/vmlinuz-/config-}" && grep -qx CONFIG_KERNEL_XZ=y "${1/vmlinuz-/config-}"; then
+        # setup_sects and payload_offset of the x86 boot protocol
+        sectors=$(od -An -tu1 -j $((0x1f1)) -N 1 "$1")
+        offset=$(od -An -tu4 -j $((0x248)) -N 4 "$1")
+        xz -dc --single-stream < <(tail -c +$(((sectors + 1) * 512 + offset + 1)) "$1") >"$2/vmlinux" || die "cannot decompress $1"
+        echo "$2/vmlinux"
+    else
+        echo "$1"
+    fi
+}
+
+# The archive is not compressed, because an emulated kernel decompresses it slowly.
+pack_initramfs() { (cd "$1" && find . | cpio --quiet -o -H newc); }

@@ -170,15 +170,16 @@ boot() {
 }
 
 try_kernel() {
-    local directory kernel
+    local directory kernel image
     GUEST=$KERNEL/guest-root
     mkdir "$GUEST"
     directory=$(kernel_directory "$1")
     kernel=$(echo "$directory"/boot/vmlinuz-*)
     build_guest "$directory"
     pack_initramfs "$GUEST" >"$KERNEL/initramfs"
+    image=$(bootable_kernel "$kernel" "$KERNEL")
     say "booting ${kernel##*/vmlinuz-}"
-    boot "$kernel" "$KERNEL/initramfs" | tee "$KERNEL/said" | grep --line-buffered -vE '^(SeaBIOS|iPXE|Booting from)'
+    boot "$image" "$KERNEL/initramfs" | tee "$KERNEL/said" | grep --line-buffered -vE '^(SeaBIOS|iPXE|Booting from)'
     grep -q '^guest: ' "$KERNEL/said" || say "the guest did not finish (the time limit is $SECONDS_TO_RUN s)"
     grep -q '^guest: passed on' "$KERNEL/said" && ! grep -q '^FAIL' "$KERNEL/said"
 }
