@@ -41,6 +41,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -79,6 +80,13 @@ class DashboardTest {
         browser.go("about:blank");
         browser.complaints(); // clear the browser errors, so that the next test does not see them
         STOPPING.add(rig);
+    }
+
+    @Nested
+    class Crowded extends CrowdedDashboardCases {
+        Crowded() {
+            super(browser);
+        }
     }
 
     private void openFirstScreen() {

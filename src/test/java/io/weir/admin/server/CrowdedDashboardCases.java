@@ -5,29 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.CrowdedRig;
 import io.weir.testing.Browser;
-import io.weir.testing.BrowserTest;
-import io.weir.testing.Chromedriver;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests the dashboard with a thousand targets. */
-@BrowserTest
-class CrowdedDashboardTest {
+/** Tests the dashboard with a thousand targets, in the browser of {@link DashboardTest}. */
+abstract class CrowdedDashboardCases {
 
     private static final int SPEEDUP = 10;
 
-    @AutoClose
-    private static Browser browser;
-
+    private final Browser browser;
     private final CrowdedRig crowd = new CrowdedRig();
 
-    @BeforeAll
-    static void open() {
-        browser = Browser.open(Chromedriver.Place.HERE);
+    CrowdedDashboardCases(Browser browser) {
+        this.browser = browser;
     }
 
     @AfterEach
