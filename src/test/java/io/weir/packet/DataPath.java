@@ -26,10 +26,12 @@ import io.weir.stats.diagnosis.Question;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -67,6 +69,8 @@ public final class DataPath implements AutoCloseable {
     private final FlowCommands shadowCommands;
     private final ShadowTable shadows;
     private final boolean checksumComplete;
+    private final MemorySegment[] rawCounts = new MemorySegment[TargetArrays.COUNT];
+    private final SortedMap<Integer, Map<Counters.Count, Long>> targetCounts = new TreeMap<>();
     private int room;
     private Hellos hellos;
     private boolean poisoned;
@@ -189,7 +193,7 @@ public final class DataPath implements AutoCloseable {
     /** Sets the load balancing options. They take effect when the next configuration is installed. */
     void pool(Pooling wanted) {
         if (pooling.equals(Pooling.NONE) != wanted.equals(Pooling.NONE)) {
-            Pooling.forget(objects);
+            Pooling.forget(objects, wanted);
         }
         pooling = wanted;
     }
@@ -346,38 +350,30 @@ public final class DataPath implements AutoCloseable {
     }
 
     public Counters counters() {
-        try (Arena arena = Arena.ofConfined()) {
-            Map<Reason, Long> reasons = new EnumMap<>(Reason.class);
-            BpfMap verdicts = objects.map(MapShape.VERDICTS);
-            Reason[] all = Reason.values();
-            verdicts.forEach((key, value) -> {
-                long sum = sum(value, verdicts.cpuStride());
-                if (sum != 0) {
-                    reasons.put(all[key.get(JAVA_INT, 0)], sum);
-                }
-            });
-            Map<Integer, Map<Counters.Count, Long>> targets = targetCounters(arena);
-            return new Counters(reasons, targets, connections(targets), tables.flowCount());
-        }
+        Map<Reason, Long> reasons = new EnumMap<>(Reason.class);
+        BpfMap verdicts = objects.map(MapShape.VERDICTS);
+        Reason[] all = Reason.values();
+        verdicts.forEach((key, value) -> {
+            long sum = sum(value, verdicts.cpuStride());
+            if (sum != 0) {
+                reasons.put(all[key.get(JAVA_INT, 0)], sum);
+            }
+        });
+        Map<Integer, Map<Counters.Count, Long>> targets = targetCounters();
+        return new Counters(reasons, targets, connections(targets), tables.flowCount());
     }
 
-    private Map<Integer, Map<Counters.Count, Long>> targetCounters(Arena arena) {
+    /** Reads the counters of all targets. A packet changes few of them, so only the changed ones are decoded again. */
+    private Map<Integer, Map<Counters.Count, Long>> targetCounters() {
         BpfMap map = objects.map(MapShape.TARGET_COUNTERS);
-        MemorySegment value = arena.allocate(map.valueSize(), 8);
-        Map<Integer, Map<Counters.Count, Long>> targets = new TreeMap<>();
-        for (Role role : Role.values()) {
-            for (Family family : Family.values()) {
-                if (role.isTarget()) {
-                    int target = Setup.index(role, family);
-                    map.lookup(Installation.number(target, arena), value);
-                    Map<Counters.Count, Long> counts = counts(value, map.cpuStride());
-                    if (!counts.isEmpty()) {
-                        targets.put(target, counts);
-                    }
-                }
+        TargetArrays.read(map, (value, target) -> {
+            if (rawCounts[target] == null || value.mismatch(rawCounts[target]) >= 0) {
+                rawCounts[target] = MemorySegment.ofArray(value.toArray(JAVA_LONG));
+                Map<Counters.Count, Long> counts = counts(value, map.cpuStride());
+                targetCounts.compute(target, (_, _) -> counts.isEmpty() ? null : Collections.unmodifiableMap(counts));
             }
-        }
-        return targets;
+        });
+        return new TreeMap<>(targetCounts);
     }
 
     private static Map<Counters.Count, Long> counts(MemorySegment value, int stride) {

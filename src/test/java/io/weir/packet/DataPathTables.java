@@ -63,7 +63,6 @@ public final class DataPathTables implements AutoCloseable {
     private final BpfObjects objects;
     private final BpfProgram clock;
     private int buckets = 1;
-    private int totals;
     private RateLimits limits = RateLimits.NONE;
 
     DataPathTables(BpfObjects objects) {
@@ -81,7 +80,6 @@ public final class DataPathTables implements AutoCloseable {
 
     /** Removes the totals of all flows, and leaves room for this many. Keys that no flow has fill the rest of the map. */
     void limitTotals(int flows) {
-        totals = flows;
         BpfMap map = map(MapShape.TOTALS);
         DataPath.deleteAll(map);
         MemorySegment zero = MemorySegment.ofArray(new byte[map.valueSize()]);
@@ -281,14 +279,11 @@ public final class DataPathTables implements AutoCloseable {
                 map(MapShape.PERSISTENCE),
                 stored -> List.of(PoolAbi.Persistence.SINCE, PoolAbi.Persistence.EXPIRES)
                         .forEach(time -> earlier(time, stored, jiffies)));
-        try (Arena arena = Arena.ofConfined()) {
-            ageHops(jiffies, arena);
-            limits.perSource()
-                    .ifPresent(rate ->
-                            rewrite(map(MapShape.SOURCE_LIMITS), fullAt -> fuller(fullAt, jiffies * rate.perSecond())));
-            limits.perTarget()
-                    .ifPresent(rate -> targetLimits(arena, fullAt -> fuller(fullAt, jiffies * rate.perSecond())));
-        }
+        ageHops(jiffies);
+        limits.perSource()
+                .ifPresent(rate ->
+                        rewrite(map(MapShape.SOURCE_LIMITS), fullAt -> fuller(fullAt, jiffies * rate.perSecond())));
+        limits.perTarget().ifPresent(rate -> targetLimits(fullAt -> fuller(fullAt, jiffies * rate.perSecond())));
     }
 
     private static void age(Stored record, long jiffies) {
@@ -324,14 +319,19 @@ public final class DataPathTables implements AutoCloseable {
 
     /** Removes all flows and their data, and sets their number to 0. Other counters stay. */
     public void clear() {
-        limitTotals(totals);
+        BpfMap totals = map(MapShape.TOTALS);
+        totals.forEach((key, _) -> {
+            if (key.get(JAVA_INT, 0) >= 0) { // the negative keys of limitTotals() stay
+                totals.delete(key);
+            }
+        });
         List.of(MapShape.FRAGMENTS, MapShape.SOURCE_LIMITS, MapShape.INVITATIONS, MapShape.DIRECT_CONNECTIONS)
                 .forEach(name -> DataPath.deleteAll(map(name)));
         try (Arena arena = Arena.ofConfined()) {
             map(MapShape.SHADOW_STATE)
                     .update(Installation.number(0, arena), FlowCommandAbi.ShadowState.LAYOUT.allocate(arena));
             pretend(0);
-            targetLimits(arena, fullAt -> fullAt.fill((byte) 0));
+            targetLimits(fullAt -> fullAt.fill((byte) 0));
             map(MapShape.WAITING_LINES)
                     .update(Installation.number(0, arena), NodeAbi.WaitingLine.LAYOUT.allocate(arena));
             BpfMap answers = map(MapShape.ANSWERS);
@@ -368,14 +368,8 @@ public final class DataPathTables implements AutoCloseable {
         }
     }
 
-    private void targetLimits(Arena arena, Consumer<MemorySegment> change) {
-        MemorySegment fullAt = arena.allocate(8, 8);
-        for (int target = 0; target < 2 * Role.values().length; target++) {
-            MemorySegment index = Installation.number(target, arena);
-            map(MapShape.TARGET_LIMITS).lookup(index, fullAt);
-            change.accept(fullAt);
-            map(MapShape.TARGET_LIMITS).update(index, fullAt);
-        }
+    private void targetLimits(Consumer<MemorySegment> change) {
+        TargetArrays.rewrite(map(MapShape.TARGET_LIMITS), change);
     }
 
     /** Simulates elapsed time for a token bucket, by moving the time at which it is full {@code by} earlier. */
@@ -383,20 +377,13 @@ public final class DataPathTables implements AutoCloseable {
         fullAt.set(JAVA_LONG, 0, Math.max(0, fullAt.get(JAVA_LONG, 0) - by));
     }
 
-    private void ageHops(long jiffies, Arena arena) {
+    private void ageHops(long jiffies) {
         BpfMap counters = map(MapShape.TARGET_COUNTERS);
-        MemorySegment value = arena.allocate(counters.valueSize(), 8);
-        for (int target = 0; target < 2 * Role.values().length; target++) {
-            MemorySegment index = Installation.number(target, arena);
-            counters.lookup(index, value);
-            for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-                earlier(
-                        TargetAbi.TargetCounters.HOP_CHECKED,
-                        value.asSlice((long) cpu * counters.cpuStride()),
-                        jiffies);
+        TargetArrays.rewrite(counters, value -> {
+            for (long cpu = 0; cpu < Cpus.possible(); cpu++) {
+                earlier(TargetAbi.TargetCounters.HOP_CHECKED, value.asSlice(cpu * counters.cpuStride()), jiffies);
             }
-            counters.update(index, value);
-        }
+        });
     }
 
     /** Visits a copy of each bucket that is not all zero. */

@@ -130,10 +130,14 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
         });
     }
 
-    /** Clears the round robin positions, the target loads and the persistence entries. */
-    static void forget(BpfObjects objects) {
+    /** Clears the load balancing state that the data path can read with the {@code next} options. */
+    static void forget(BpfObjects objects, Pooling next) {
         DataPath.deleteAll(objects.map(MapShape.PERSISTENCE));
-        forgetAllButClients(objects);
+        if (next.equals(NONE)) {
+            SpareObjects.empty(objects.map(MapShape.LOADS));
+        } else {
+            forgetAllButClients(objects);
+        }
     }
 
     /**

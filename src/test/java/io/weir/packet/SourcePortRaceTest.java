@@ -12,6 +12,7 @@ import io.weir.model.IpAddress.Family;
 import io.weir.packet.Transport.Tcp;
 import io.weir.testing.KernelTest;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,6 +31,33 @@ class SourcePortRaceTest extends SurroundedTest {
 
     /** The client of each established connection, by its source port. */
     private final Map<Integer, Role> holders = new ConcurrentHashMap<>();
+
+    /** An input frame and the expected output frame. */
+    private record Segment(Side side, byte[] frame, byte[] sent) {}
+
+    /** The frames of a connection with one source port. They are built once, because all rounds use the same few. */
+    private record Connection(Translated translated, Segment synAck, Segment ack, Segment reply, Segment reset) {
+
+        static Connection of(Translated ends) {
+            Packet ack = ends.request(ACK);
+            return new Connection(
+                    ends,
+                    fromTarget(ends, ends.reply(ends.story().synAck(TARGET, ends.client()))),
+                    new Segment(Side.CLIENTS, ack.frame(), ends.forwarded(ack).frame()),
+                    fromTarget(ends, ends.reply(ACK)),
+                    fromTarget(ends, ends.reply(RST)));
+        }
+
+        private static Segment fromTarget(Translated ends, Packet reply) {
+            return new Segment(Side.SERVERS, reply.frame(), ends.returned(reply).frame());
+        }
+
+        boolean arrives(Segment segment) {
+            return pass(translated, segment.side(), segment.frame())
+                    .filter(frame -> Arrays.equals(frame, segment.sent()))
+                    .isPresent();
+        }
+    }
 
     @ParameterizedTest
     @EnumSource(Family.class)
@@ -51,11 +79,13 @@ class SourcePortRaceTest extends SurroundedTest {
      * ports away from half-open flows.
      */
     private long connect(Translated any) {
+        Map<Integer, Connection> byPort = new HashMap<>();
         long established = 0;
         for (int round = 0; round < ROUNDS; round++) {
             open(any.fromPort(1 + round));
-            Optional<Translated> begun =
-                    open(any).map(syn -> any.as(Modes.HOST, Tcp.in(syn).sourcePort()));
+            Optional<Connection> begun = open(any)
+                    .map(syn -> Tcp.in(syn).sourcePort())
+                    .map(port -> byPort.computeIfAbsent(port, _ -> Connection.of(any.as(Modes.HOST, port))));
             if (begun.isPresent() && completes(begun.get())) {
                 use(begun.get());
                 established++;
@@ -66,12 +96,12 @@ class SourcePortRaceTest extends SurroundedTest {
 
     /** Sends a SYN, and repeats it if it gets a challenge ACK. Returns the SYN as the target receives it. */
     private static Optional<byte[]> open(Translated connection) {
-        Optional<byte[]> sent = pass(connection, Side.CLIENTS, connection.syn());
+        Optional<byte[]> sent = pass(connection, Side.CLIENTS, connection.syn().frame());
         if (sent.filter(frame -> Tcp.in(frame).flags() == ACK).isEmpty()) {
             return sent;
         }
-        pass(connection, Side.CLIENTS, connection.proof(sent.get()));
-        return pass(connection, Side.CLIENTS, connection.syn())
+        pass(connection, Side.CLIENTS, connection.proof(sent.get()).frame());
+        return pass(connection, Side.CLIENTS, connection.syn().frame())
                 .filter(frame -> Tcp.in(frame).flags() != ACK);
     }
 
@@ -79,40 +109,30 @@ class SourcePortRaceTest extends SurroundedTest {
      * Tries to complete the handshake. This can fail, because the other CPU may take the NAT source port for its own
      * connection before the final ACK.
      */
-    private static boolean completes(Translated connection) {
-        Packet synAck = connection.reply(connection.story().synAck(TARGET, connection.client()));
-        Packet ack = connection.request(ACK);
-        return arrives(connection, Side.SERVERS, synAck, connection.returned(synAck))
-                && arrives(connection, Side.CLIENTS, ack, connection.forwarded(ack))
-                && arrives(connection, Side.CLIENTS, ack, connection.forwarded(ack));
+    private static boolean completes(Connection connection) {
+        return connection.arrives(connection.synAck())
+                && connection.arrives(connection.ack())
+                && connection.arrives(connection.ack());
     }
 
-    private void use(Translated connection) {
-        assertThat(holders.putIfAbsent(connection.port(), connection.client()))
-                .as("the holder of port %d", connection.port())
+    private void use(Connection connection) {
+        int port = connection.translated().port();
+        Role client = connection.translated().client();
+        assertThat(holders.putIfAbsent(port, client))
+                .as("the holder of port %d", port)
                 .isNull();
-        for (int flags : new int[] {ACK, ACK, RST}) {
-            if (flags == RST) {
-                holders.remove(connection.port());
+        for (Segment reply : List.of(connection.reply(), connection.reply(), connection.reset())) {
+            if (reply.equals(connection.reset())) {
+                holders.remove(port);
             }
-            assertThat(arrives(
-                            connection,
-                            Side.SERVERS,
-                            connection.reply(flags),
-                            connection.returned(connection.reply(flags))))
-                    .as("a reply to port %d reaches %s", connection.port(), connection.client())
+            assertThat(connection.arrives(reply))
+                    .as("a reply to port %d reaches %s", port, client)
                     .isTrue();
         }
     }
 
-    private static boolean arrives(Translated connection, Side side, Packet packet, Packet expected) {
-        return pass(connection, side, packet)
-                .filter(frame -> Arrays.equals(frame, expected.frame()))
-                .isPresent();
-    }
-
-    private static Optional<byte[]> pass(Translated connection, Side side, Packet packet) {
-        DataPath.Passage passage = connection.story().path().pass(Hook.XDP, side, packet.frame(), 0);
+    private static Optional<byte[]> pass(Translated connection, Side side, byte[] frame) {
+        DataPath.Passage passage = connection.story().path().pass(Hook.XDP, side, frame, 0);
         return Optional.of(passage.frame()).filter(_ -> passage.verdict() == Hook.Verdict.SENT);
     }
 }
