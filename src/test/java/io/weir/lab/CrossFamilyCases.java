@@ -167,8 +167,9 @@ abstract class CrossFamilyCases {
 
     private void limitRouterTo1400(String addOrDel) {
         for (int family : List.of(4, 6)) {
-            office.router.run("ip route %s %s dev client mtu lock 1400; ip route %1$s %s dev far mtu lock 1400"
-                    .formatted(addOrDel, Office.CLIENT.of(family), Office.FAR.of(family)));
+            office.router.ip(
+                    "route %s %s dev client mtu lock 1400".formatted(addOrDel, Office.CLIENT.of(family)),
+                    "route %s %s dev far mtu lock 1400".formatted(addOrDel, Office.FAR.of(family)));
         }
     }
 
@@ -222,13 +223,13 @@ abstract class CrossFamilyCases {
 
     @Test
     void a_refused_syn_is_retried_at_another_target_without_a_retransmission() throws IOException {
-        long timeouts = SniSite.counted(office.client, "TcpExtTCPSynRetrans");
+        long timeouts = office.client.counter("TcpExtTCPSynRetrans");
         for (String vip : Office.VIP.both()) {
-            long refusals = SniSite.counted(office.near, "TcpOutRsts");
+            long refusals = office.near.counter("TcpOutRsts");
             assertThat(serversOfSixConnections(vip, RETRYING)).containsOnly("far");
-            assertThat(SniSite.counted(office.near, "TcpOutRsts")).isGreaterThan(refusals);
+            assertThat(office.near.counter("TcpOutRsts")).isGreaterThan(refusals);
         }
-        assertThat(SniSite.counted(office.client, "TcpExtTCPSynRetrans")).isEqualTo(timeouts);
+        assertThat(office.client.counter("TcpExtTCPSynRetrans")).isEqualTo(timeouts);
     }
 
     @Test
@@ -276,11 +277,11 @@ abstract class CrossFamilyCases {
     @Test
     @Order(Integer.MAX_VALUE)
     void trace_connections_and_explain_show_each_address_in_its_own_family() throws IOException {
-        Program trace = office.weir.start(List.of(), "trace", "-n", "1000");
+        Program trace = office.weir.startCommand("trace", "-n", "1000");
         trace.await(line -> line.contains("tracing"));
         Listed ipv4 = open(Site.VIP_V4);
         Listed ipv6 = open(Site.VIP_V6);
-        Program explain = office.weir.start(List.of(), "explain", ipv6.client(), ipv6.listener());
+        Program explain = office.weir.startCommand("explain", ipv6.client(), ipv6.listener());
         List<String> connections = office.weir.ask("connections");
 
         for (Listed one : List.of(ipv4, ipv6)) {

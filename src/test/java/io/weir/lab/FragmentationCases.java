@@ -64,6 +64,7 @@ abstract class FragmentationCases {
     void build() {
         narrow = office.lab.host("narrow");
         office.behind(office.balancer, GATEWAY, narrow, NARROW).mtu(1400);
+        narrow.usePorts(office.client.firstPort(), 10_000);
         // Announce the MSS of a link of 1,500 bytes, or the other end would send small segments from the start.
         narrow.run("ip route change default via %s advmss 1460; ip -6 route change default via %s advmss 1440"
                 .formatted(GATEWAY.v4(), GATEWAY.v6()));

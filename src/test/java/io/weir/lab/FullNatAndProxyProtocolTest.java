@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.lab;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.ClassOrderer;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
@@ -12,75 +17,114 @@ import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs several groups of tests on one node for each attach mode. Those of full NAT come first, because they must work
- * while IP forwarding is off, and the tests with plain NAT turn it on.
+ * Runs several groups of tests in each attach mode, all on one node. Those of full NAT come first, because they must
+ * work while IP forwarding is off. A node keeps forwarding on once it has had a listener with plain NAT.
  */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
-@ParameterizedClass(name = "{0}, PROXY protocol {2} with {1}")
-@CsvSource({"TC, full-nat, v2", "NATIVE, full-nat, v1", "GENERIC, nat, v2"})
 class FullNatAndProxyProtocolTest {
 
     private static Office office;
+    private static Lab.Checkpoint bare;
 
-    @Parameter(0)
-    XdpMode mode;
-
-    @Parameter(1)
-    String translation;
-
-    @Parameter(2)
-    String version;
-
-    @BeforeParameterizedClassInvocation
-    static void build(XdpMode mode) {
-        office = new Office(mode);
+    @BeforeAll
+    static void build() {
+        office = new Office(XdpMode.TC);
+        bare = office.lab.checkpoint();
     }
 
-    @AfterParameterizedClassInvocation
+    @AfterAll
     static void close() {
         office.close();
     }
 
+    /** Runs its nested classes in each mode. Afterwards, it removes the servers and hosts that they have added. */
+    abstract static class InEachMode {
+
+        @Parameter(0)
+        XdpMode mode;
+
+        @BeforeParameterizedClassInvocation
+        static void switchTo(XdpMode mode) {
+            office.switchTo(mode, FullNatCases.API_AND_METRICS);
+            for (Host client : List.of(office.client, office.neighbour, office.near)) {
+                client.usePorts(25_000 + 10_000 * mode.ordinal(), 10_000);
+            }
+        }
+
+        @AfterParameterizedClassInvocation
+        static void restoreOffice(XdpMode mode) {
+            office.lab.rollBack(bare);
+            List.of(office.router, office.neighbour).forEach(host -> host.ip("neigh flush all"));
+            assertThat(office.weir.attachedAs("eth0")).isEqualToIgnoringCase(mode.name());
+        }
+    }
+
     @Nested
     @Order(1)
-    class FullNat extends FullNatCases {
-        FullNat() {
-            super(office);
+    @ParameterizedClass(name = "{0}")
+    @ValueSource(strings = {"TC", "NATIVE", "GENERIC"})
+    class Translation extends InEachMode {
+
+        @Nested
+        @Order(1)
+        class FullNat extends FullNatCases {
+            FullNat() {
+                super(office);
+            }
+        }
+
+        @Nested
+        @Order(2)
+        class CrossFamily extends CrossFamilyCases {
+            CrossFamily() {
+                super(office, 2);
+            }
+        }
+
+        @Nested
+        @Order(3)
+        class Fragmentation extends FragmentationCases {
+            Fragmentation() {
+                super(office);
+            }
         }
     }
 
     @Nested
     @Order(2)
-    class CrossFamily extends CrossFamilyCases {
-        CrossFamily() {
-            super(office, 2);
+    @ParameterizedClass(name = "{0}, {2} with {1}")
+    @CsvSource({"NATIVE, full-nat, v1", "TC, full-nat, v2", "GENERIC, nat, v2"})
+    class ProxyProtocol extends InEachMode {
+
+        @Parameter(1)
+        String translation;
+
+        @Parameter(2)
+        String version;
+
+        @Nested
+        class Header extends ProxyProtocolCases {
+            Header() {
+                super(office, mode, translation, version);
+            }
         }
     }
 
     @Nested
     @Order(3)
-    class Fragmentation extends FragmentationCases {
-        Fragmentation() {
-            super(office);
-        }
-    }
+    @ParameterizedClass(name = "{0}")
+    @ValueSource(strings = {"GENERIC", "NATIVE", "TC"})
+    class PerDatagram extends InEachMode {
 
-    @Nested
-    @Order(4)
-    class ProxyProtocol extends ProxyProtocolCases {
-        ProxyProtocol() {
-            super(office, mode, translation, version);
-        }
-    }
-
-    @Nested
-    @Order(5)
-    class PerDatagram extends PerDatagramCases {
-        PerDatagram() {
-            super(office);
+        @Nested
+        class Balancing extends PerDatagramCases {
+            Balancing() {
+                super(office);
+            }
         }
     }
 }

@@ -104,8 +104,9 @@ abstract class FullNatCases {
 
     @Test
     void the_host_does_not_become_a_router_to_its_targets() {
-        office.neighbour.route(Office.CONTAINER.v4(), Office.BALANCER.v4());
-        office.neighbour.route(Office.CONTAINER.v6(), Office.BALANCER.v6());
+        for (String target : Office.CONTAINER.both()) {
+            office.neighbour.ip("route replace " + target + " via " + Office.BALANCER.like(target));
+        }
         assertThat(office.balancer
                         .run(
                                 "sysctl -n net.ipv4.conf.eth0.forwarding net.ipv4.conf.container.forwarding net.ipv6.conf.all.forwarding")
@@ -153,7 +154,7 @@ abstract class FullNatCases {
                             .lines()
                             .anyMatch(line -> line.matches("lb_source_ports_used\\{.*p84-4.*} [1-9].*")));
         }
-        assertThat(office.api("status").path("sources").toString())
+        assertThat(new Console(office.balancer).get("status").path("sources").toString())
                 .contains(Office.SPARE.v4(), Office.BALANCER.v6(), Office.VIP.v4());
     }
 

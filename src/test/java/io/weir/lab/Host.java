@@ -155,6 +155,11 @@ public final class Host {
         sysctl("net.ipv4.ip_local_port_range=" + first + " " + (first + count - 1));
     }
 
+    /** The first port that the host's clients use. */
+    int firstPort() {
+        return Integer.parseInt(run("sysctl -n net.ipv4.ip_local_port_range").split("\\s")[0]);
+    }
+
     /** Adds IPv4 or IPv6 addresses with prefix lengths to an interface, without duplicate address detection. */
     void address(String device, String... addresses) {
         ip(Stream.of(addresses)

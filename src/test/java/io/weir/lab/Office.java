@@ -70,14 +70,15 @@ final class Office implements AutoCloseable {
     final Weir weir = new Weir(balancer, "weir");
 
     private final Host fabric = lab.host("switch");
-    private final XdpMode mode;
+    private final Link card;
+    private XdpMode mode;
 
     Office(XdpMode mode) {
         this.mode = mode;
         fabric.ip("link add fabric type bridge", "link set fabric up");
         router.forward();
         plug(router, ROUTER);
-        Link card = plug(balancer, BALANCER);
+        card = plug(balancer, BALANCER);
         if (mode == XdpMode.NATIVE) {
             card.takesFramesOfXdpTx();
         }
@@ -94,6 +95,30 @@ final class Office implements AutoCloseable {
                     "addr add " + more.v4() + "/32 dev eth0",
                     "addr add " + more.v6() + "/128 dev eth0 nodad preferred_lft 0");
         }
+    }
+
+    /**
+     * Prepares the shared node and the network for another XDP mode. Nothing of the earlier mode applies afterwards: the
+     * proxies are removed together with their health, and the neighbours are forgotten.
+     *
+     * @param settings the node's settings that a reload cannot change
+     */
+    void switchTo(XdpMode next, String settings) {
+        if (next == mode) {
+            return;
+        }
+        weir.runOrReconfigure(configuration("", settings));
+        if (mode == XdpMode.NATIVE) {
+            fabric.ip("link set " + card.device() + " xdp off");
+        }
+        if (mode == XdpMode.TC || next == XdpMode.TC) {
+            lab.links().forEach(next == XdpMode.TC ? Link::withOffloads : Link::withoutOffloads);
+        }
+        if (next == XdpMode.NATIVE) {
+            card.takesFramesOfXdpTx();
+        }
+        balancer.ip("neigh flush all");
+        mode = next;
     }
 
     /** Connects a host to the switch. */

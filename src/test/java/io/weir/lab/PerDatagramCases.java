@@ -94,7 +94,7 @@ abstract class PerDatagramCases {
         Host host = office.lab.host(name);
         office.plug(host, at);
         host.defaultRoute(Office.BALANCER.v4(), Office.BALANCER.v6());
-        host.run("sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2");
+        host.sysctl("net.ipv4.conf.all.arp_ignore=1", "net.ipv4.conf.all.arp_announce=2");
         host.address("lo", Office.SPARE.v4() + "/32", Office.SPARE.v6() + "/128");
         Backend.start(host, name, SERVED);
         for (String vip : Office.SPARE.both()) {
@@ -161,9 +161,7 @@ abstract class PerDatagramCases {
         try (Datagrams udp = Datagrams.open(office.client, Site.VIP_V4, SCATTERED)) {
             String client = Office.CLIENT.v4() + ":" + udp.socket().getLocalPort();
             udp.exchange(20); // turns the fast path of XDP on, which must not hide the datagrams from the trace
-            Program trace = office.weir.start(
-                    List.of(), "trace", "--client", Office.CLIENT.v4(), "-n", String.valueOf(2 * datagrams));
-            trace.await(line -> line.contains("tracing"));
+            Program trace = office.weir.trace("--client", Office.CLIENT.v4(), "-n", String.valueOf(2 * datagrams));
             List<String> targets = new ArrayList<>();
             while (targets.size() < datagrams) {
                 targets.add(target(udp.exchange(20)));

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.Settings.XdpMode;
-import io.weir.testing.Run;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -99,6 +98,7 @@ abstract class ProxyProtocolCases {
             Office.CLIENT.both().forEach(client -> office.near.route(client, Office.BALANCER.like(client)));
         }
         Lab lab = office.lab;
+        lab.write("nginx.log", ""); // removes the lines of an earlier mode
         Tenant.start(office.near, "tenant", 7001);
         office.near.start(
                 "nginx",
@@ -108,13 +108,7 @@ abstract class ProxyProtocolCases {
                 lab.write("nginx.conf", NGINX.formatted(lab.file(""))).toString());
         office.near.start(
                 "haproxy", "-db", "-f", lab.write("haproxy.cfg", HAPROXY).toString());
-        Await.until(
-                "both listen",
-                () -> office.near
-                                .run("ss -Hltn sport = :8080 or sport = :2525")
-                                .lines()
-                                .count()
-                        == 2);
+        office.near.awaitListening(8080, 2525);
         String keys = ":mode :%s :proxy-protocol :%s ".formatted(translation, version);
         String across = ":mode :full-nat :proxy-protocol :" + version;
         office.weir.runOrReconfigure(office.configuration(
@@ -187,7 +181,7 @@ abstract class ProxyProtocolCases {
     }
 
     private long timeouts() {
-        return SniSite.counted(office.client, "TcpExtTCPTimeouts") + SniSite.counted(office.near, "TcpExtTCPTimeouts");
+        return office.client.counter("TcpExtTCPTimeouts") + office.near.counter("TcpExtTCPTimeouts");
     }
 
     @Test
@@ -195,7 +189,7 @@ abstract class ProxyProtocolCases {
     void health_checks_send_the_proxy_header_too() {
         Await.until(
                 "nginx has accepted a check",
-                () -> Run.shell("cat " + office.lab.file("nginx.log")).contains(Office.BALANCER.v4() + " GET /health"));
+                () -> office.lab.read("nginx.log").contains(Office.BALANCER.v4() + " GET /health"));
     }
 
     /** The packet whose loss is simulated. A firewall rule drops the first matching packet of each connection. */
@@ -251,8 +245,8 @@ abstract class ProxyProtocolCases {
     @Test
     @Order(6)
     void a_burst_of_connections_succeeds_even_if_the_server_backlog_overflows() throws Exception {
-        long overflows = SniSite.counted(office.near, "TcpExtListenOverflows");
-        office.near.run("sysctl -qw net.ipv4.tcp_syncookies=2");
+        long overflows = office.near.counter("TcpExtListenOverflows");
+        office.near.sysctl("net.ipv4.tcp_syncookies=2");
         List<Visit> burst = new ArrayList<>();
         try (ServerSocket server = office.near.in(() -> new ServerSocket(BUSY_SERVER, 16))) {
             office.near.run("nft -f " + office.lab.write("handshakes.nft", ONLY_SYNS));
@@ -265,7 +259,7 @@ abstract class ProxyProtocolCases {
                 burst.get(i).send(request(i).getBytes(US_ASCII));
                 burst.get(i).socket().shutdownOutput();
             }
-            assertThat(SniSite.counted(office.near, "TcpExtListenOverflows")).isGreaterThan(overflows);
+            assertThat(office.near.counter("TcpExtListenOverflows")).isGreaterThan(overflows);
 
             Thread.ofPlatform().daemon().start(() -> echoUntilClosed(server));
             for (int i = 0; i < BURST; i++) {
@@ -274,7 +268,7 @@ abstract class ProxyProtocolCases {
                         .endsWith(request(i));
             }
         } finally {
-            office.near.run("sysctl -qw net.ipv4.tcp_syncookies=1");
+            office.near.sysctl("net.ipv4.tcp_syncookies=1");
         }
     }
 

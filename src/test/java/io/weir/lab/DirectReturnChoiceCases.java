@@ -4,7 +4,6 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.Settings.XdpMode;
-import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -12,18 +11,19 @@ import java.net.InetSocketAddress;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 
 /**
  * Tests load balancing in direct server return, where the node counts connections without seeing the servers' replies.
  */
-@LabTest
-class DirectReturnChoiceTest {
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class DirectReturnChoiceCases {
 
     private static final int IN_RANGE = 8085;
     private static final int PERSISTENT = 9000;
+    private static final String API = ":admin-api {:enabled true} ";
 
     /** The arguments are the addresses of the hosts near and neighbour. */
     private static final String PROXIES = """
@@ -35,32 +35,31 @@ class DirectReturnChoiceTest {
              :default-target [{:ip "%1$s" :port 9000 :weight 50} {:ip "%2$s" :port 9000 :weight 50}]}
             """;
 
-    private static Office office;
+    private final Office office;
+
+    DirectReturnChoiceCases(Office office) {
+        this.office = office;
+    }
 
     /**
      * Sets the servers up for direct server return: each has the VIP on lo and does not answer ARP for it. Each test
      * reaches them by different addresses, so that the shared node does not count or drain another test's targets.
      */
     @BeforeAll
-    static void prepareServers() {
-        office = new Office(XdpMode.NATIVE);
+    void prepareServers() {
+        office.switchTo(XdpMode.NATIVE, API);
+        office.client.usePorts(10_000, 10_000);
         office.near.address("eth0", "192.0.2.22/24");
         office.neighbour.address("eth0", "192.0.2.12/24");
         for (Host server : List.of(office.near, office.neighbour)) {
-            server.run("sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2;"
-                    + " ip addr add 192.0.2.80/32 dev lo");
+            server.sysctl("net.ipv4.conf.all.arp_ignore=1", "net.ipv4.conf.all.arp_announce=2");
+            server.ip("addr replace 192.0.2.80/32 dev lo");
             List.of(IN_RANGE, PERSISTENT).forEach(port -> Backend.start(server, server.role(), port));
         }
     }
 
-    @AfterAll
-    static void close() {
-        office.close();
-    }
-
-    private static void configure(String near, String neighbour, String settings) {
-        office.weir.runOrReconfigure(
-                office.configuration(PROXIES.formatted(near, neighbour), ":admin-api {:enabled true} " + settings));
+    private void configure(String near, String neighbour, String settings) {
+        office.weir.runOrReconfigure(office.configuration(PROXIES.formatted(near, neighbour), API + settings));
     }
 
     @Test
@@ -87,8 +86,7 @@ class DirectReturnChoiceTest {
         List<Conversation> held = open(office.far, IN_RANGE, 20);
         assertThat(servers(open(office.client, IN_RANGE, 15))).containsOnly("near");
 
-        office.balancer.run(
-                "curl -sf -H 'Content-Type: application/json' -d '{\"target\": \"192.0.2.11:any\"}' http://127.0.0.1:8081/api/v1/drains");
+        new Console(office.balancer).post("drains", "{\"target\": \"192.0.2.11:any\"}");
         assertThat(servers(open(office.client, IN_RANGE, 10))).containsOnly("near");
         assertThat(servers(held)).containsOnly("neighbour");
         Await.until("the drain counts all", () -> drain("current-connections").equals("20"));
@@ -116,6 +114,6 @@ class DirectReturnChoiceTest {
     }
 
     private String drain(String key) {
-        return office.api("drains").at("/0/" + key).asText();
+        return new Console(office.balancer).get("drains").at("/0/" + key).asText();
     }
 }

@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.cli.doctor.BackendChecks;
+import io.weir.cli.setup.SetupHost;
+import io.weir.config.ConfigFile;
+import io.weir.model.Desired;
+import io.weir.model.Settings.XdpMode;
+import io.weir.node.host.Finding;
+import io.weir.testing.TunnelEnd;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.Parameter;
+
+/**
+ * Tests direct server return in the {@link Office} network. One server is on the same switch and is reached by its MAC
+ * address. The other server is behind the router and is reached through a tunnel.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+abstract class DirectReturnCases {
+
+    private static final int BY_MAC = Site.SERVER_PORT;
+    private static final int BULK_BY_MAC = 7001;
+    private static final String DSR = ":mode :dsr ";
+    /** @param crosses whether the server and the VIP are in different address families */
+    private record Tunnel(String encapsulation, boolean crosses, int port) {
+
+        String proxies(int port) {
+            Office.At target = crosses ? new Office.At(Office.FAR.v6(), Office.FAR.v4()) : Office.FAR;
+            return Office.proxies(port, target, port, DSR + ":encapsulation :" + encapsulation);
+        }
+
+        int bulkPort() {
+            return port + 100;
+        }
+
+        int overhead(String vip) {
+            return (vip.contains(":") == crosses ? 20 : 40) + (encapsulation.equals("gue") ? 8 : 0);
+        }
+    }
+
+    private static final List<Tunnel> TUNNELS = List.of(
+            new Tunnel("ipip", false, 7011),
+            new Tunnel("ipip", true, 7012),
+            new Tunnel("gue", false, 7013),
+            new Tunnel("gue", true, 7014));
+
+    private static final String SETTINGS = ":admin-api {:enabled true} :health-check-enabled true"
+            + " :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 1000}";
+
+    @Parameter
+    XdpMode mode;
+
+    private final Office office;
+
+    DirectReturnCases(Office office) {
+        this.office = office;
+    }
+
+    @BeforeAll
+    void build() {
+        office.weir.write(office.configuration(proxies(), ""));
+        for (String proxy : List.of("p8080-4", "p8080-6")) {
+            String script = backendScript(proxy);
+            List.of(office.near, office.far).forEach(server -> server.run(script));
+        }
+        office.far.run(TunnelEnd.command("eth0", office.lab.file("unwrap.o")));
+        // Bind the servers to the VIP. UDP replies must come from the VIP, and their source is the bound address.
+        for (String vip : Office.VIP.both()) {
+            Backend.start(office.near, "near", new InetSocketAddress(vip, BY_MAC));
+            TUNNELS.forEach(tunnel -> Backend.start(office.far, "far", new InetSocketAddress(vip, tunnel.port())));
+        }
+        Tenant.start(office.near, "near", BULK_BY_MAC);
+        TUNNELS.forEach(tunnel -> Tenant.start(office.far, "far", tunnel.bulkPort()));
+        Tenant.start(office.neighbour, "unprepared", 7003);
+        Tenant.start(office.near, "without a tunnel", 7005);
+    }
+
+    @BeforeParameterizedClassInvocation
+    void switchTo(XdpMode next) {
+        office.switchTo(next, SETTINGS);
+        if (next != XdpMode.NATIVE) { // native mode comes first, before the node runs
+            assertThat(health()).isEmpty();
+        }
+        office.client.usePorts(25_000 + 10_000 * next.ordinal(), 10_000);
+        office.weir.runOrReconfigure(office.configuration(proxies(), SETTINGS));
+        assertThat(office.weir.attachedAs("eth0")).isEqualToIgnoringCase(next.name());
+    }
+
+    /** The far server is a client in other tests, so it must not keep the VIP. */
+    @AfterAll
+    void removeVip() {
+        office.far.ip("addr flush to " + Site.VIP_V4 + "/32");
+    }
+
+    /** Returns the commands that prepare a server, without the systemd unit. */
+    private String backendScript(String proxy) {
+        String file = office.lab.file("weir.edn").toString();
+        String script = String.join(
+                "\n", office.weir.startCommand("backend", proxy, "-c", file).finish());
+        return script.substring(0, script.indexOf("# The same at each boot"));
+    }
+
+    private static String proxies() {
+        return Office.proxies(BY_MAC, Office.NEAR, BY_MAC, DSR)
+                + Office.proxies(BULK_BY_MAC, Office.NEAR, BULK_BY_MAC, DSR)
+                + TUNNELS.stream()
+                        .map(tunnel -> tunnel.proxies(tunnel.port()) + tunnel.proxies(tunnel.bulkPort()))
+                        .collect(Collectors.joining())
+                + Office.proxies(7003, Office.NEIGHBOUR, 7003, DSR)
+                + Office.proxies(7004, Office.NEIGHBOUR, 7004, DSR)
+                + Office.proxies(
+                        7005, new Office.At(Office.NEAR.v6(), Office.NEAR.v4()), 7005, DSR + ":encapsulation :gue");
+    }
+
+    private static List<Integer> ports() {
+        return Stream.concat(Stream.of(BY_MAC), TUNNELS.stream().map(Tunnel::port))
+                .toList();
+    }
+
+    @Test
+    @Order(2)
+    void servers_see_the_client_address_over_tcp_and_udp() throws IOException {
+        for (String vip : Office.VIP.both()) {
+            for (int port : ports()) {
+                for (Conversation open : List.of(
+                        Conversation.tcp(office.client, vip, port), Conversation.udp(office.client, vip, port))) {
+                    try (open) {
+                        assertThat(open.ask()).isEqualTo(port == BY_MAC ? "near" : "far");
+                    }
+                }
+            }
+        }
+    }
+
+    @Test
+    @Order(2)
+    void full_size_packets_without_df_are_fragmented_to_fit_the_tunnel() throws Exception {
+        Host client = office.client;
+        for (Tunnel tunnel : TUNNELS) {
+            try (Datagrams udp = client.withoutDontFragment(() -> Datagrams.open(client, Site.VIP_V4, tunnel.port()));
+                    Visit tcp = client.withoutDontFragment(() -> Visit.open(client, Site.VIP_V4, tunnel.bulkPort()))) {
+                int largestThatFits = 1472 - tunnel.overhead(Site.VIP_V4);
+                for (int bytes : List.of(1472, largestThatFits, largestThatFits + 1, 9000)) {
+                    udp.exchange(bytes);
+                }
+                tcp.greet(new byte[0]);
+                tcp.exchange(1);
+            }
+            assertThat(client.pathMtu(Site.VIP_V4)).as("%s", tunnel).isEqualTo(1500);
+        }
+    }
+
+    /** Undoes the small MTU of the bulk test, so that the load balancer has to learn it again in the next mode. */
+    @AfterParameterizedClassInvocation
+    void restoreMtu() {
+        office.router.run("ip link set far mtu 1500");
+        office.far.run("ip route change default via 10.80.1.1; ip -6 route change default via fd80:1::1");
+        List.of(office.balancer, office.client).forEach(Host::forgetPathMtus);
+    }
+
+    @Test
+    @Order(4)
+    void bulk_data_arrives_intact_through_a_tunnel_with_an_mtu_of_1400() throws Exception {
+        office.router.run("ip link set far mtu 1400");
+        office.far.run(
+                "ip route change default via 10.80.1.1 mtu 1400 advmss 1460; ip -6 route change default via fd80:1::1 mtu 1400 advmss 1440");
+        for (String vip : Office.VIP.both()) {
+            exchange(vip, BULK_BY_MAC);
+            for (Tunnel tunnel : TUNNELS) {
+                office.client.forgetPathMtus();
+                exchange(vip, tunnel.bulkPort());
+                assertThat(office.client.ip("route get " + vip))
+                        .as("%s", tunnel)
+                        .contains(" mtu " + (1400 - tunnel.overhead(vip)));
+            }
+        }
+        for (String server : Office.FAR.both()) {
+            assertThat(office.balancer.run("ip route get " + server)).contains(" mtu 1400");
+        }
+    }
+
+    private void exchange(String vip, int port) throws Exception {
+        try (Visit visit = Visit.open(office.client, vip, port)) {
+            visit.greet(new byte[0]);
+            visit.exchange(2);
+        }
+    }
+
+    @Test
+    @Order(3)
+    void health_checks_are_sent_to_the_VIP_and_so_detect_a_server_that_lacks_it() {
+        Await.until(
+                "the checks have results",
+                () -> health().values().stream().noneMatch(health -> health.startsWith("unknown")));
+        Map<String, String> health = health();
+        for (String family : List.of("-4", "-6")) {
+            ports().forEach(port -> assertThat(health.get("p" + port + family)).startsWith("healthy"));
+            assertThat(health.get("p7005" + family)).contains("it lacks that address or the tunnel");
+            assertThat(health.get("p7003" + family)).contains("it answers at its own address, but not at the VIP");
+            assertThat(health.get("p7004" + family)).doesNotContain("at its own address");
+        }
+    }
+
+    @Test
+    @Order(1)
+    void the_doctor_command_detects_a_server_that_answers_ARP_for_the_VIP() {
+        assertThat(doctor()).noneMatch(line -> line.contains("answers ARP"));
+        office.near.sysctl("net.ipv4.conf.all.arp_ignore=0");
+        try {
+            assertThat(doctor())
+                    .anyMatch(line -> line.contains("the backend 192.0.2.21")
+                            && line.contains("answers ARP for the VIP 192.0.2.80"));
+        } finally {
+            office.near.sysctl("net.ipv4.conf.all.arp_ignore=1");
+        }
+    }
+
+    private List<String> doctor() {
+        Desired desired = ConfigFile.parse(office.configuration(proxies(), ""), "weir.edn");
+        return office.balancer.in(() -> new BackendChecks(desired, new SetupHost()).arpForVips()).stream()
+                .map(Finding::text)
+                .toList();
+    }
+
+    /** For each proxy, the health status of its target followed by the target's JSON. */
+    private Map<String, String> health() {
+        Map<String, String> health = new HashMap<>();
+        new Console(office.balancer)
+                .get("health")
+                .forEach(proxy -> health.put(
+                        proxy.path("proxy-name").asText(),
+                        (proxy.at("/targets/0/status").asText() + " " + proxy.at("/targets/0"))));
+        return health;
+    }
+}
