@@ -139,7 +139,7 @@ abstract class DrainCases {
     }
 
     private static Program command(ControlSite control, String... words) {
-        return control.weir().start(List.of(), words);
+        return control.weir().startCommand(words);
     }
 
     @Test

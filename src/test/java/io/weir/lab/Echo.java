@@ -2,44 +2,66 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.testing.Run;
-import java.nio.file.Path;
-import java.time.Duration;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.concurrent.FutureTask;
 
-/** Sends bulk data both ways at the same time over one TCP connection by socat, and compares every byte. */
+/** Sends bulk data both ways at the same time over one TCP connection, and compares every byte. */
 final class Echo {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
-    private final Path sent;
     private final int megabytes;
 
-    private Echo(Path sent, int megabytes) {
-        this.sent = sent;
+    private Echo(int megabytes) {
         this.megabytes = megabytes;
     }
 
     /** Starts the echo server on {@link Site#ECHO_PORT}, for IPv4 and IPv6. */
     static Echo serve(Host host, int megabytes) {
-        host.start("socat", "TCP6-LISTEN:" + Site.ECHO_PORT + ",ipv6only=0,fork,reuseaddr", "EXEC:cat");
-        Path sent = host.lab().file("echo-" + megabytes);
-        Run.command("dd", "if=/dev/urandom", "of=" + sent, "bs=1M", "count=" + megabytes);
-        Await.until(
-                "socat listens",
-                () -> host.run("ss -Hltn sport = :" + Site.ECHO_PORT).contains("LISTEN"));
-        return new Echo(sent, megabytes);
+        ServerSocketChannel listener = host.lab()
+                .closes(host.in(() -> ServerSocketChannel.open().bind(new InetSocketAddress(Site.ECHO_PORT))));
+        Thread.ofPlatform().daemon().start(() -> {
+            try {
+                while (true) {
+                    SocketChannel connection = listener.accept();
+                    Thread.ofPlatform().daemon().start(() -> echo(connection));
+                }
+            } catch (IOException closed) {
+                // The listening socket was closed, so stop accepting.
+            }
+        });
+        return new Echo(megabytes);
     }
 
-    /** Sends the test data to the echo server at this address, and checks that the same bytes come back. */
-    void returnsTo(Host client, String address) {
-        String to = address.contains(":") ? "[" + address + "]" : address;
-        Program.End end = client.start(
-                        "bash",
-                        "-c",
-                        "set -o pipefail; socat -t 20 - TCP:" + to + ":" + Site.ECHO_PORT + " <" + sent + " | cmp - "
-                                + sent)
-                .end(TIMEOUT);
-        assertThat(end).isEqualTo(new Program.End(0, java.util.List.of(), java.util.List.of()));
+    private static void echo(SocketChannel connection) {
+        ByteBuffer bytes = ByteBuffer.allocate(1 << 16);
+        try (connection) {
+            while (connection.read(bytes.clear()) >= 0) {
+                connection.write(bytes.flip());
+            }
+        } catch (IOException clientLeft) {
+            // the client ended the connection
+        }
+    }
+
+    /**
+     * Sends the test data to the echo server at this address, and closes the sending side. Checks that the same bytes
+     * come back, followed by the end of the stream.
+     */
+    void returnsTo(Host client, String address) throws Exception {
+        try (Visit visit = Visit.open(client, address, Site.ECHO_PORT)) {
+            FutureTask<Void> sending = new FutureTask<>(() -> {
+                visit.sendBulk(megabytes);
+                visit.socket().shutdownOutput();
+                return null;
+            });
+            Thread.ofPlatform().daemon().start(sending);
+            visit.expectBulk(megabytes);
+            sending.get();
+            assertThat(visit.socket().getInputStream().read()).isNegative();
+        }
     }
 
     int megabytes() {

@@ -152,7 +152,7 @@ class FaultTest {
                 .count();
     }
 
-    /** Counts the connections that {@code weir connections} would list, but without starting a process. */
+    /** Counts the connections that {@code weir connections} would list, but without formatting them. */
     private static int pinnedConnections() {
         AtomicInteger count = new AtomicInteger();
         return weir.directly(pinned -> {

@@ -16,6 +16,7 @@ import io.weir.model.Settings.XdpMode;
 import io.weir.model.SniRoute;
 import io.weir.model.Target;
 import io.weir.testing.LabTest;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -149,16 +150,17 @@ class PathMtuTest {
 
     /** Adds a route to each subnet through the adjacent host in that direction. */
     private static void route(List<Host> hosts, int at) {
+        List<String> routes = new ArrayList<>();
         for (int i = 0; i < SUBNETS.size(); i++) {
-            Subnet to = SUBNETS.get(i);
-            if (i < at - 1) {
-                hosts.get(at).route(to.v4(0) + "/24", SUBNETS.get(at - 1).v4(1));
-                hosts.get(at).route(to.v6(0) + "/64", SUBNETS.get(at - 1).v6(1));
-            } else if (i > at) {
-                hosts.get(at).route(to.v4(0) + "/24", SUBNETS.get(at).v4(2));
-                hosts.get(at).route(to.v6(0) + "/64", SUBNETS.get(at).v6(2));
+            if (i < at - 1 || i > at) {
+                Subnet to = SUBNETS.get(i);
+                Subnet via = SUBNETS.get(i > at ? at : at - 1);
+                int gateway = i > at ? 2 : 1;
+                routes.add("route add " + to.v4(0) + "/24 via " + via.v4(gateway));
+                routes.add("route add " + to.v6(0) + "/64 via " + via.v6(gateway));
             }
         }
+        hosts.get(at).ip(routes.toArray(String[]::new));
     }
 
     private static Desired desired(XdpMode mode) {
@@ -216,7 +218,7 @@ class PathMtuTest {
         "CLIENT_SIDE, 4", "CLIENT_SIDE, 6", "SERVER_SIDE, 4", "SERVER_SIDE, 6",
         "CLIENT_CABLE, 4", "CLIENT_CABLE, 6", "SERVER_CABLE, 4", "SERVER_CABLE, 6"
     })
-    void both_ends_discover_a_path_mtu_of_1280_and_no_byte_is_lost(Place place, int family) {
+    void both_ends_discover_a_path_mtu_of_1280_and_no_byte_is_lost(Place place, int family) throws Exception {
         narrow(place);
 
         echo.returnsTo(client, family == 4 ? Site.VIP_V4 : Site.VIP_V6);
@@ -247,7 +249,7 @@ class PathMtuTest {
 
     @ParameterizedTest
     @EnumSource
-    void path_mtu_discovery_works_in_full_nat(Place place) {
+    void path_mtu_discovery_works_in_full_nat(Place place) throws Exception {
         narrow(place);
 
         for (String vip : FULL_NAT.both()) {

@@ -59,8 +59,8 @@ class PortReuseTest {
             site.balancer().run("sysctl -qw net.ipv4.ip_local_port_range='" + hostsPorts + "'");
             plain.address("eth0", "198.51.100.10/24");
             plain.defaultRoute("198.51.100.1");
-            plain.run("sysctl -qw net.ipv4.tcp_timestamps=0");
-            server.run("sysctl -qw net.ipv4.tcp_max_tw_buckets=262144");
+            plain.sysctl("net.ipv4.tcp_timestamps=0");
+            server.sysctl("net.ipv4.tcp_max_tw_buckets=262144");
             closeFirst(server);
             Weir weir = new Weir(site.balancer(), "weir");
             weir.begin("""
@@ -84,18 +84,13 @@ class PortReuseTest {
             double seconds = (System.nanoTime() - began) / 1e9;
 
             long repeated = Stream.of(site.client(), plain, server)
-                    .mapToLong(host -> SniSite.counted(host, "TcpExtTCPTimeouts"))
+                    .mapToLong(host -> host.counter("TcpExtTCPTimeouts"))
                     .sum();
             long waiting =
                     Long.parseLong(server.run("ss -Htn state time-wait | wc -l").strip());
             Proof.say(
                     "%,d connections in %.1f s (%,.0f a second) by one source address, %,d without timestamps; %,d ports in TIME-WAIT; %d retransmission timeouts",
-                    connections,
-                    seconds,
-                    connections / seconds,
-                    SniSite.counted(plain, "TcpActiveOpens"),
-                    waiting,
-                    repeated);
+                    connections, seconds, connections / seconds, plain.counter("TcpActiveOpens"), waiting, repeated);
             assertThat(repeated).isZero();
             assertThat(waiting).isGreaterThan(10_000);
             return connections / seconds;

@@ -2,6 +2,7 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.linux.Libc;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Proxy;
@@ -119,7 +120,7 @@ abstract class ReloadCases {
     void a_burst_of_reload_signals_applies_the_last_file_and_loses_no_connection() {
         for (int signal = 1; signal <= STORM; signal++) {
             weir.write(config(signal, 100 - signal));
-            site.balancer().run("kill -HUP " + shared.node().pid());
+            Libc.hangUp(shared.node().pid());
             if (signal % 10 == 0) {
                 answers();
             }

@@ -1,66 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
 package io.weir.lab;
-
-import static io.weir.lab.SniSite.counted;
-import static io.weir.lab.Visit.hello;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.util.Arrays;
-import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
-import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.api.ClassOrderer;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests SNI routing with real clients and servers. */
+/** Tests SNI routing on one node. The second group kills the node's process. */
 @LabTest
-@ParameterizedClass(name = "{0}")
-@EnumSource(names = {"NATIVE", "GENERIC", "TC"})
+@TestClassOrder(ClassOrderer.OrderAnnotation.class)
 class SniTest {
 
-    /** Commands that make a host lose 1 % of the received packets and delay 2 %, which reorders them. */
-    private static final String BAD_WAY = """
-            ip link add slow type veth peer name late
-            ip link set late address $(ip -br link show eth0 | awk '{ print $3 }') up
-            ip link set slow up
-            sysctl -qw net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.late.rp_filter=0
-            tc qdisc add dev slow root tbf rate 100mbit burst 1600 limit 1000000
-            nft 'table netdev bad { chain in { type filter hook ingress device eth0 priority 0;
-                meta l4proto tcp numgen inc mod 101 50 drop; meta l4proto tcp numgen inc mod 50 25 fwd to slow; }; }'
-            """;
-
     private static SniSite sni;
-    private static Path pem;
-
-    @Parameter
-    XdpMode mode;
 
     @BeforeAll
     static void build() {
         sni = new SniSite(XdpMode.NATIVE);
-        pem = TlsServers.start(sni.server);
-    }
-
-    /**
-     * Switches the shared node to another XDP mode. Each mode uses its own range of client ports, so that new
-     * connections never match flows that an earlier mode left behind.
-     */
-    @BeforeParameterizedClassInvocation
-    static void switchTo(XdpMode mode) {
-        int firstPort = 25_000 + 10_000 * mode.ordinal();
-        sni.client.run("sysctl -qw net.ipv4.ip_local_port_range='%d %d'".formatted(firstPort, firstPort + 9_999));
-        sni.switchTo(mode);
-        assertThat(sni.weir.attachedAs("front")).isEqualToIgnoringCase(mode.name());
     }
 
     @AfterAll
@@ -68,174 +29,21 @@ class SniTest {
         sni.close();
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void handshakes_for_ten_names_reach_the_right_servers_and_preserve_the_client_address(String vip) {
-        // Name the key exchange, because the system's default may be P-384, which costs several times the CPU time.
-        List<String> answers = curl(
-                        vip,
-                        "-Z --parallel-max 8 --parallel-immediate --curves X25519:P-256 --http1.1 -H 'Connection: close'",
-                        "t[0-9].example.com/[1-20]")
-                .lines()
-                .toList();
-        String client = vip.contains(":") ? Site.CLIENT_V6 : Site.CLIENT_V4;
-        assertThat(answers).hasSize(200).allMatch(line -> line.matches("(t\\d) \\1.example.com \\S*" + client + ".*"));
-        Proof.say("%s: %d handshakes over ten names to %s, none at a wrong server", mode, answers.size(), vip);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void http2_and_client_certificates_work_end_to_end(String vip) {
-        assertThat(curl(vip, "--http2 --cert " + pem + " -w 'HTTP/%{http_version}\\n'", "t{0,9}.example.com"))
-                .matches("t0 .*CN=lab\nHTTP/2\nt9 .*CN=lab\nHTTP/2\\s*");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"1.2", "1.3"})
-    void openssl_resumes_its_session(String version) {
-        // OpenSSL 3.5 and later offer the hybrid key exchange by default, so the hello takes two segments.
-        for (String name : List.of("t0", "t9")) {
-            String ask =
-                    "printf 'GET / HTTP/1.0\\r\\n\\r\\n' | timeout 30 openssl s_client -ign_eof -CAfile %s -connect %s:443 -tls%s -servername %s.example.com -sess_%%s %s 2>&1"
-                            .formatted(
-                                    pem,
-                                    Site.VIP_V4,
-                                    version.replace('.', '_'),
-                                    name,
-                                    sni.site.lab().file("session"));
-            String answer = name + " " + name + ".example.com";
-            assertThat(sni.client.run(ask.formatted("out"))).contains("New, TLSv" + version, answer);
-            assertThat(sni.client.run(ask.formatted("in"))).contains("Reused, TLSv" + version, "\n" + name + " ");
+    @Nested
+    @Order(1)
+    @ParameterizedClass(name = "{0}")
+    @EnumSource(names = {"NATIVE", "GENERIC", "TC"})
+    class Routing extends SniCases {
+        Routing() {
+            super(sni);
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void the_exact_name_has_priority_over_a_wildcard_and_other_names_go_to_the_default_target(String vip)
-            throws Exception {
-        assertThat(sni.reached(vip, hello("Exact.A.test.", 0))).isEqualTo("exact");
-        assertThat(sni.reached(vip, hello("other.a.test", 0))).isEqualTo("any");
-        assertThat(sni.reached(vip, hello("two.labels.a.test", 0))).isEqualTo("default");
-        assertThat(sni.reached(vip, hello("a.test", 0))).isEqualTo("default");
-        assertThat(sni.reached(vip, "SSH-2.0-lab\r\n".getBytes(StandardCharsets.US_ASCII)))
-                .isEqualTo("default");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void a_partial_hello_is_acknowledged_so_that_the_client_sends_the_rest(String vip) throws Exception {
-        assertThat(sni.reached(vip, hello("exact.a.test", 16_300)))
-                .as("more than its first window")
-                .isEqualTo("exact");
-        byte[] hello = hello("exact.a.test", 0);
-        for (int cut = 1; cut < hello.length; cut++) {
-            try (Visit visit = sni.open(vip)) {
-                visit.send(Arrays.copyOf(hello, cut));
-                visit.send(Arrays.copyOfRange(hello, cut, hello.length));
-                assertThat(visit.tenant(hello))
-                        .as("Nagle's algorithm, cut at %d", cut)
-                        .isEqualTo("exact");
-            }
+    @Nested
+    @Order(2)
+    class Faults extends SniFaultCases {
+        Faults() {
+            super(sni);
         }
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void the_load_balancer_host_can_be_the_target_or_the_client_of_an_sni_connection(String vip) throws Exception {
-        for (int padding : List.of(0, 3000)) {
-            assertThat(sni.reached(vip, hello("local.test", padding))).isEqualTo("local");
-            if (mode != XdpMode.NATIVE) { // lo does not support native XDP
-                assertThat(Visit.reached(sni.site.balancer(), vip, SniSite.PORT, hello("exact.a.test", padding)))
-                        .isEqualTo("exact");
-            }
-        }
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void a_target_that_refuses_the_connection_causes_a_reset_of_the_client(String vip) throws Exception {
-        long resets = counted(sni.server, "TcpOutRsts");
-        try (Visit visit = sni.open(vip)) {
-            assertThatThrownBy(() -> visit.greet(hello("closed.test", 3000))).hasMessageContaining("reset");
-        }
-        assertThat(counted(sni.server, "TcpOutRsts")).isGreaterThan(resets);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void a_reused_client_port_is_routed_by_its_new_server_name(String vip) throws Exception {
-        for (String name : List.of("exact", "any", "any", "exact")) {
-            try (Visit visit = Visit.open(sni.client, 20_000, vip, SniSite.PORT)) {
-                assertThat(visit.greet(hello(name + ".a.test", 0))).isEqualTo(name);
-                visit.socket().setSoLinger(true, 0);
-            }
-        }
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void a_connection_on_a_reused_client_port_is_listed_with_its_own_route(String vip) throws Exception {
-        assertThat(routeOf(vip, hello("Exact.A.test.", 0))).contains("exact.a.test");
-        assertThat(routeOf(vip, hello("a.test", 0))).isEmpty();
-        assertThat(routeOf(vip, hello("other.a.test", 16_300))).contains("*.a.test");
-        assertThat(routeOf(vip, hello("local.test", 0))).contains("local.test");
-    }
-
-    private static Optional<String> routeOf(String vip, byte[] hello) throws Exception {
-        try (Visit visit = Visit.open(sni.client, 20_001, vip, SniSite.PORT)) {
-            visit.greet(hello);
-            visit.socket().setSoLinger(true, 0);
-            return sni.routeOf(visit);
-        }
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void no_byte_is_corrupted_despite_packet_loss_and_reordering(String vip) throws Exception {
-        overBadWay(vip, 16);
-    }
-
-    @Tag("slow")
-    @ParameterizedTest
-    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void no_byte_of_a_gigabyte_is_corrupted_despite_packet_loss_and_reordering(String vip) throws Exception {
-        overBadWay(vip, 1024);
-    }
-
-    private void overBadWay(String vip, int megabytes) throws Exception {
-        List<Host> ends = List.of(sni.client, sni.server);
-        Path defaults =
-                sni.site.lab().write("sysctl.conf", sni.client.run("sysctl net.ipv4.tcp_dsack net.ipv4.tcp_rmem"));
-        // The test counts the SACK blocks that the server discards as invalid, so rule out two harmless causes of that.
-        // A large receive buffer keeps the client from dropping data that it has already SACKed. D-SACK is disabled,
-        // because the server can mistake its blocks for invalid ones.
-        sni.client.run("sysctl -qw net.ipv4.tcp_dsack=0 net.ipv4.tcp_rmem='4096 33554432 33554432'");
-        long disordered = counted(sni.client, "TcpExtTCPOFOQueue");
-        long discarded = counted(sni.server, "TcpExtTCPSACKDiscard");
-        ends.forEach(end -> end.run(BAD_WAY));
-        try (Visit visit = sni.open(vip)) {
-            assertThat(visit.greet(hello("exact.a.test", 1700))).isEqualTo("exact");
-            visit.exchange(megabytes);
-        } finally {
-            ends.forEach(end -> end.run("nft delete table netdev bad; ip link del slow; ip tcp_metrics flush all"));
-            sni.client.run("sysctl -qp " + defaults);
-        }
-        disordered = counted(sni.client, "TcpExtTCPOFOQueue") - disordered;
-        assertThat(disordered)
-                .as("segments that the client has told of by SACK")
-                .isPositive();
-        assertThat(counted(sni.server, "TcpExtTCPSACKDiscard") - discarded)
-                .as("SACK blocks that made no sense")
-                .isZero();
-        ends.forEach(end -> assertThat(counted(end, "TcpInCsumErrors")).isZero());
-        Proof.say(
-                "%s: %d MB each way through %s, every byte compared; %d segments came out of order",
-                mode, megabytes, vip, disordered);
-    }
-
-    private static String curl(String vip, String options, String place) {
-        return sni.client.run(
-                "curl --no-progress-meter -m 30 --noproxy '*' --cacert %s --capath %s --connect-to '::%s:' %s 'https://%s'"
-                        .formatted(pem, pem.getParent(), vip.contains(":") ? "[" + vip + "]" : vip, options, place));
     }
 }

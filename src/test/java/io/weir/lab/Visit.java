@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.concurrent.FutureTask;
 
@@ -17,6 +18,12 @@ record Visit(Socket socket) implements AutoCloseable {
 
     private static final int TIMEOUT_MS = (int) Await.LONG.toMillis();
     private static final int BLOCK = 1 << 16;
+    private static final int BLOCKS_PER_MEGABYTE = (1 << 20) / BLOCK;
+    private static final byte[] POOL = new byte[(1 << 20) + BLOCK];
+
+    static {
+        new SplittableRandom(1).nextBytes(POOL);
+    }
 
     /** A ClientHello with the given number of padding bytes before the server name. */
     static byte[] hello(String name, int padding) {
@@ -89,23 +96,37 @@ record Visit(Socket socket) implements AutoCloseable {
 
     /** Sends and receives at the same time, and compares every byte. */
     void exchange(int megabytes) throws Exception {
-        int blocks = megabytes * ((1 << 20) / BLOCK);
         FutureTask<Void> sending = new FutureTask<>(() -> {
-            for (int i = 0; i < blocks; i++) {
-                send(block(i));
-            }
+            sendBulk(megabytes);
             return null;
         });
         Thread.ofPlatform().daemon().start(sending);
-        for (int i = 0; i < blocks; i++) {
-            expect(block(i));
-        }
+        expectBulk(megabytes);
         sending.get();
     }
 
-    private static byte[] block(int number) {
+    void sendBulk(int megabytes) throws IOException {
         byte[] block = new byte[BLOCK];
-        new SplittableRandom(number).nextBytes(block);
+        for (int i = 0; i < megabytes * BLOCKS_PER_MEGABYTE; i++) {
+            send(fill(block, i));
+        }
+    }
+
+    /** Receives what {@link #sendBulk} sends. */
+    void expectBulk(int megabytes) throws IOException {
+        byte[] expected = new byte[BLOCK];
+        byte[] received = new byte[BLOCK];
+        for (int i = 0; i < megabytes * BLOCKS_PER_MEGABYTE; i++) {
+            assertThat(socket.getInputStream().readNBytes(received, 0, BLOCK)).isEqualTo(BLOCK);
+            assertThat(Arrays.mismatch(received, fill(expected, i)))
+                    .as("the first wrong byte of block %d", i)
+                    .isNegative();
+        }
+    }
+
+    /** Fills a block with random bytes. Each number gets another part of the pool, which is cheaper than new bytes. */
+    private static byte[] fill(byte[] block, int number) {
+        System.arraycopy(POOL, (int) (number * 40_503L % (POOL.length - BLOCK)), block, 0, BLOCK);
         return block;
     }
 

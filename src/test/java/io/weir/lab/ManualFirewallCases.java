@@ -3,10 +3,8 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.lab.Site.Frames;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
-import io.weir.testing.LabTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -17,35 +15,46 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the manual's firewall rules, which stop clients from reaching backends without passing a listener. */
-@LabTest
-class ManualFirewallTest {
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class ManualFirewallCases {
 
     private static final Path PAGE = Path.of("docs/firewall.md");
     private static final Pattern TABLE = Pattern.compile("(?ms)^table inet weir \\{.*?^}$");
     private static final int OTHER_PORT = 7777;
     private static final String LARGE = "x".repeat(5000);
 
-    private static Site site;
-    private static Weir weir;
+    private final Site site;
+    private final Weir weir;
+
+    ManualFirewallCases(Site site, Weir weir) {
+        this.site = site;
+        this.weir = weir;
+    }
 
     @BeforeAll
-    static void build() throws IOException {
-        site = Site.twoArm(1, Frames.WHOLE);
-        site.balancer().run("ip link set back1 mtu 1300");
-        site.serverHost(1).run("ip link set eth0 mtu 1300");
+    void build() throws IOException {
+        site.cables().forEach(Link::withoutOffloads);
+        backendCable().mtu(1300);
         site.balancer().run("nft -f " + site.lab().write("rules.nft", rules()));
         Backend.start(site.serverHost(1), "past", OTHER_PORT);
         Backend.start(site.client(), "outside", OTHER_PORT);
-        weir = new Weir(site.balancer(), "weir");
+        site.client().usePorts(22_000, 3000);
     }
 
     @AfterAll
-    static void close() {
-        site.close();
+    void restoreSite() {
+        site.balancer().run("nft delete table inet weir");
+        backendCable().mtu(1500);
+        site.client().forgetPathMtus();
+    }
+
+    private Link backendCable() {
+        return site.cables().get(1);
     }
 
     /**
@@ -58,7 +67,7 @@ class ManualFirewallTest {
             throws Exception {
         weir.runOrReconfigure(weir.text(site.desired(Settings.DEFAULT.withXdpMode(mode), 100)));
         assertThat(weir.attachedAs("front")).isEqualToIgnoringCase(mode.name());
-        site.client().run("ip route flush cache"); // deletes the path MTU that an earlier case has learned
+        site.client().forgetPathMtus(); // deletes the path MTU that an earlier case has learned
 
         try (Conversation tcp = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT);
                 Conversation udp = Conversation.udp(site.client(), Site.VIP_V4, Site.PORT);
@@ -69,10 +78,10 @@ class ManualFirewallTest {
             assertThat(opened.ask(LARGE)).isEqualTo("outside");
             assertThat(asked.ask(LARGE)).isEqualTo("outside");
         }
-        assertThatThrownBy(ManualFirewallTest::past).isInstanceOf(SocketTimeoutException.class);
+        assertThatThrownBy(this::past).isInstanceOf(SocketTimeoutException.class);
     }
 
-    private static void past() throws IOException {
+    private void past() throws IOException {
         InetAddress any = new InetSocketAddress(0).getAddress();
         String target = site.serverV4(1).address().toString();
         Conversation.tcp(site.client(), any, target, OTHER_PORT, 1500).close();

@@ -2,7 +2,6 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.lab.Site.Frames;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
@@ -10,19 +9,16 @@ import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.Settings.XdpMode;
 import io.weir.model.Target;
-import io.weir.testing.LabTest;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests targets that run on the load balancer's own host, and targets that have only a link-local address.
@@ -34,10 +30,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  *
  * The servers web1 and behind have the same link-local address, so only the zone identifies a target.
  */
-@LabTest
-@ParameterizedClass(name = "{0}")
-@EnumSource(XdpMode.class)
-class TargetAddressTest {
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class TargetAddressCases {
 
     private static final int MANY = 50;
     private static final String LINK_LOCAL = "fe80::80";
@@ -51,15 +45,20 @@ class TargetAddressTest {
     private static final List<String> LOCAL =
             List.of("127.0.0.1", "::1", "192.0.2.1", "2001:db8::1", "10.80.1.1", "fd80:1::1");
 
-    private static Site site;
-    private static Weir weir;
-
     @Parameter
     XdpMode mode;
 
+    private final Site site;
+    private final Weir weir;
+
+    TargetAddressCases(Site site, Weir weir) {
+        this.site = site;
+        this.weir = weir;
+    }
+
     @BeforeAll
-    static void build() {
-        site = Site.oneArm(1, Frames.OFFLOADED);
+    void build() {
+        site.client().usePorts(32_768, 28_000);
         Host behind = site.addHost("behind", "back");
         Backend.start(behind, "behind", BEHIND_PORT);
         site.balancer().address("front", "fe80::1/64");
@@ -70,16 +69,10 @@ class TargetAddressTest {
             server.run("ip -6 route replace default via fe80::1 dev eth0");
         }
         LOCAL.forEach(ip -> Backend.start(site.balancer(), ip, new InetSocketAddress(ip, Site.SERVER_PORT)));
-        weir = new Weir(site.balancer(), "weir");
-    }
-
-    @AfterAll
-    static void close() {
-        site.close();
     }
 
     @BeforeParameterizedClassInvocation
-    static void switchTo(XdpMode mode) {
+    void switchTo(XdpMode mode) {
         List<Proxy> proxies = new ArrayList<>();
         proxies.add(proxy(TO_FRONT, LINK_LOCAL + "%front", Site.SERVER_PORT));
         proxies.add(proxy(TO_BACK, LINK_LOCAL + "%back", BEHIND_PORT));
@@ -112,7 +105,7 @@ class TargetAddressTest {
         return Site.PORT + LOCAL.indexOf(localTarget);
     }
 
-    private static void assertAnswers(String server, String vip, int port) {
+    private void assertAnswers(String server, String vip, int port) {
         assertThat(Crowd.ask(MANY, () -> Conversation.tcp(site.client(), vip, port)))
                 .containsExactly(Map.entry(server, MANY));
         assertThat(Crowd.ask(MANY, () -> Conversation.udp(site.client(), vip, port)))

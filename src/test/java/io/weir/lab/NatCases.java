@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.weir.lab.Site.Frames;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
@@ -15,7 +14,6 @@ import io.weir.model.Settings;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
 import io.weir.model.Target;
-import io.weir.testing.LabTest;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,19 +25,19 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Function;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests NAT with the default settings: how a connection's listener, source route and target are chosen, and that real
- * Debian programs work through the load balancer. Other tests cover nginx, curl and socat.
+ * Debian programs work through the load balancer. Other tests cover nginx and curl. The site needs three servers.
  */
-@LabTest
-class NatTest {
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class NatCases {
 
     private static final int ANY_PORT = 90;
     private static final int ROUTED_PORT = 91;
@@ -47,6 +45,7 @@ class NatTest {
     private static final int WEIGHTED_PORT = 93;
     private static final int IPERF_PORT = 5201;
     private static final int NC_PORT = 5202;
+    private static final int SOCAT_PORT = 5203;
     private static final int CLIENTS = 40;
     private static final int CONNECTIONS = 1000;
     private static final int BYTES = 16 << 20;
@@ -54,13 +53,23 @@ class NatTest {
     /** The significance level per sample. With four samples, a correct build fails less than once in a million runs. */
     private static final double SIGNIFICANCE = 1e-6 / 4;
 
-    private static Site site;
+    private final Site site;
+    private final Weir weir;
+
+    NatCases(Site site, Weir weir) {
+        this.site = site;
+        this.weir = weir;
+    }
 
     @BeforeAll
-    static void run() {
-        site = Site.twoArm(3, Frames.OFFLOADED);
+    void run() {
         site.client().address("eth0", "198.51.100.1/32", "198.51.100.200/32", "203.0.113.9/32", "2001:db8:9::1/128");
-        IntStream.range(0, CLIENTS).forEach(i -> site.client().address("eth0", sticky(i) + "/32"));
+        site.client()
+                .address(
+                        "eth0",
+                        IntStream.range(0, CLIENTS)
+                                .mapToObj(i -> sticky(i) + "/32")
+                                .toArray(String[]::new));
         site.balancer().route("198.51.100.0/24", Site.CLIENT_V4);
         site.balancer().route("203.0.113.0/24", Site.CLIENT_V4);
         site.balancer().route("10.99.0.0/24", Site.CLIENT_V4);
@@ -77,15 +86,9 @@ class NatTest {
                         weighted("weighted", Site.VIP_V4, site::serverV4),
                         weighted("weighted6", Site.VIP_V6, site::serverV6)),
                 Settings.DEFAULT);
-        new Weir(site.balancer(), "weir").run(site.withPort(site.withPort(desired, IPERF_PORT), NC_PORT));
-        Await.until(
-                "iperf3 listens",
-                () -> site.serverHost(1).run("ss -Hltn sport = :" + IPERF_PORT).contains("LISTEN"));
-    }
-
-    @AfterAll
-    static void close() {
-        site.close();
+        weir.runOrReconfigure(
+                weir.text(site.withPort(site.withPort(site.withPort(desired, SOCAT_PORT), IPERF_PORT), NC_PORT)));
+        site.serverHost(1).awaitListening(IPERF_PORT);
     }
 
     private static Group only(Endpoint endpoint) {
@@ -93,11 +96,11 @@ class NatTest {
     }
 
     /** The server with its addresses of both families. */
-    private static Group both(int server) {
+    private Group both(int server) {
         return new Group(List.of(Target.of(site.serverV4(server), 50), Target.of(site.serverV6(server), 50)));
     }
 
-    private static Proxy routed() {
+    private Proxy routed() {
         Listen listen = Site.listen(Optional.empty(), ROUTED_PORT);
         return new Proxy(
                 "routed",
@@ -116,7 +119,7 @@ class NatTest {
         return new SourceRoute(new Source.Prefix(Cidr.parse(prefix)), group, false);
     }
 
-    private static Proxy sticky() {
+    private Proxy sticky() {
         Group group = Site.group(site::serverV4, 34, 33, 33);
         Listen listen = Site.listen(Optional.of(Site.VIP_V4), STICKY_PORT);
         return new Proxy("sticky", listen, group, List.of(), List.of(), true, Optional.empty());
@@ -228,7 +231,7 @@ class NatTest {
         assertThat(result.at("/end/sum_received/bytes").asLong()).isGreaterThan(BYTES / 10);
     }
 
-    private static JsonNode iperf(String vip, String options) throws Exception {
+    private JsonNode iperf(String vip, String options) throws Exception {
         return new ObjectMapper().readTree(site.client().run("iperf3 -J -c " + vip + " -n " + BYTES + " " + options));
     }
 
@@ -242,13 +245,25 @@ class NatTest {
         String family = vip.contains(":") ? "-6" : "-4";
         Program server = site.serverHost(1)
                 .start("sh", "-c", "exec nc " + family + " -N -l " + NC_PORT + " <" + answer + " >" + got);
-        Await.until(
-                "nc listens",
-                () -> site.serverHost(1).run("ss -Hltn sport = :" + NC_PORT).contains("LISTEN"));
+        site.serverHost(1).awaitListening(NC_PORT);
 
         assertThat(site.client().run("nc -N " + vip + " " + NC_PORT + " <" + question))
                 .isEqualTo(Files.readString(answer));
         server.finish();
         assertThat(got).hasSameTextualContentAs(question);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void socat_sends_and_receives_a_file_at_the_same_time(String vip) {
+        Path file = site.lab().file(Nginx.asset(site.lab(), "echoed", 4).name());
+        Program server = site.serverHost(1)
+                .start("socat", "-t", "20", "TCP6-LISTEN:" + SOCAT_PORT + ",ipv6only=0,reuseaddr", "EXEC:cat");
+        site.serverHost(1).awaitListening(SOCAT_PORT);
+
+        String line =
+                "set -o pipefail; socat -t 20 - TCP:%s <%s | cmp - %<s".formatted(Endpoint.of(vip, SOCAT_PORT), file);
+        assertThat(site.client().start("bash", "-c", line).end()).isEqualTo(new Program.End(0, List.of(), List.of()));
+        server.finish();
     }
 }

@@ -4,39 +4,40 @@ import static io.weir.lab.Visit.hello;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.Settings.XdpMode;
-import io.weir.testing.LabTest;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
  * Tests SNI routing with packet loss and unusual TCP peers. Weir's process is killed first, to show that the BPF
  * programs work without it.
  */
-@LabTest
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-class SniFaultTest {
+abstract class SniFaultCases {
 
     private static final byte[] HELLO = hello("exact.a.test", 3000);
 
-    private static SniSite sni;
+    private final SniSite sni;
 
-    @BeforeAll
-    static void build() {
-        sni = new SniSite(XdpMode.NATIVE);
-        sni.run("").kill();
+    SniFaultCases(SniSite sni) {
+        this.sni = sni;
     }
 
-    @AfterAll
-    static void close() {
-        sni.close();
+    @BeforeAll
+    void killNode() {
+        sni.client.usePorts(10_000, 10_000);
+        sni.site.balancer().ip("neigh flush all");
+        sni.switchTo(XdpMode.NATIVE);
+        assertThat(sni.weir.attachedAs("front")).isEqualTo("native");
+        sni.weir.sharedNode().kill();
     }
 
     @Test
@@ -63,7 +64,7 @@ class SniFaultTest {
         greetDespiteLossOf("meta length > 100");
     }
 
-    private static void greetDespiteLossOf(String packets) throws Exception {
+    private void greetDespiteLossOf(String packets) throws Exception {
         try (Visit visit = sni.open(Site.VIP_V4)) {
             drop(sni.server, "input", "tcp dport " + SniSite.EXACT_PORT + " " + packets);
             sendHead(visit);
@@ -91,12 +92,12 @@ class SniFaultTest {
     @Order(4)
     void connections_work_if_either_end_lacks_window_scaling_and_sack() throws Exception {
         for (Host end : List.of(sni.client, sni.server)) {
-            end.run("sysctl -qw net.ipv4.tcp_window_scaling=0 net.ipv4.tcp_sack=0");
+            end.sysctl("net.ipv4.tcp_window_scaling=0", "net.ipv4.tcp_sack=0");
             try (Visit visit = sni.open(Site.VIP_V4)) {
                 assertThat(visit.greet(HELLO)).isEqualTo("exact");
                 visit.exchange(4);
             } finally {
-                end.run("sysctl -qw net.ipv4.tcp_window_scaling=1 net.ipv4.tcp_sack=1");
+                end.sysctl("net.ipv4.tcp_window_scaling=1", "net.ipv4.tcp_sack=1");
             }
         }
     }
@@ -104,7 +105,7 @@ class SniFaultTest {
     @Test
     @Order(2)
     void clients_are_not_offered_sack_after_a_target_has_used_syn_cookies() throws Exception {
-        sni.server.run("sysctl -qw net.ipv4.tcp_syncookies=2");
+        sni.server.sysctl("net.ipv4.tcp_syncookies=2");
         try {
             for (boolean isOffered : new boolean[] {true, false}) {
                 try (Visit visit = sni.open(Site.VIP_V6)) {
@@ -115,7 +116,7 @@ class SniFaultTest {
                 }
             }
         } finally {
-            sni.server.run("sysctl -qw net.ipv4.tcp_syncookies=1");
+            sni.server.sysctl("net.ipv4.tcp_syncookies=1");
         }
     }
 
@@ -144,6 +145,7 @@ class SniFaultTest {
     @Order(1)
     void established_and_new_sni_connections_work_during_a_syn_flood() throws Exception {
         sni.site.balancer().route("10.64.0.0/10", Site.CLIENT_V4);
+        long answeredBefore = sni.weir.verdict("syn_answered");
         try (Visit established = sni.open(Site.VIP_V4)) {
             established.greet(HELLO);
             CompletableFuture<SynFlood.Sent> flood = CompletableFuture.supplyAsync(
@@ -161,7 +163,7 @@ class SniFaultTest {
                 established.exchange();
                 assertThat(sni.reached(Site.VIP_V4, HELLO)).isEqualTo("exact");
             }
-            long answered = sni.weir.verdict("syn_answered") - handshakes;
+            long answered = sni.weir.verdict("syn_answered") - answeredBefore - handshakes;
             // Check that the flood was large enough to overflow the table of pending ClientHellos. Even a slow machine
             // sends one batch of SYNs, which is enough.
             assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);

@@ -1,0 +1,160 @@
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Desired;
+import io.weir.model.Listen;
+import io.weir.model.Mode;
+import io.weir.model.ProxyOption;
+import io.weir.model.Settings;
+import io.weir.model.Settings.XdpMode;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Checks that the clients of a two-arm site can use a VIP while it receives a SYN flood at the packet generator's full rate. */
+final class FloodedSite {
+
+    static final Duration FLOOD = Duration.ofSeconds(10);
+    static final int IDLE = 1000;
+    static final int BUSY = 100;
+    private static final int NEWCOMERS = 32;
+
+    /** Enough time for three SYNs, which are sent after 0, 1 and 3 seconds. */
+    private static final int TIMEOUT_MS = 5_000;
+
+    private FloodedSite() {}
+
+    /** Floods the site's node in each of these modes in turn. The site's cables must have no offloads. */
+    static void flood(Site site, Weir weir, Settings settings, Mode... modes) throws Exception {
+        Host flooder = flooder(site);
+        Desired desired = site.desired(settings.withXdpMode(XdpMode.NATIVE), 50, 50);
+        for (Mode mode : modes) {
+            weir.runOrReconfigure(weir.text(new Desired(
+                    desired.proxies().stream()
+                            .map(proxy -> Site.proxy(proxy.name(), bothCables(proxy.listen()), proxy.defaultGroup())
+                                    .with(ProxyOption.MODE, mode))
+                            .toList(),
+                    desired.settings())));
+            assertThat(weir.attachedAs("flood")).isEqualTo("native");
+            assertClientsSurviveFlood(site, flooder, settings, mode);
+        }
+    }
+
+    private static void assertClientsSurviveFlood(Site site, Host flooder, Settings settings, Mode mode)
+            throws Exception {
+        // Use platform threads: busy virtual threads would starve the servers' virtual threads.
+        try (ExecutorService clients =
+                Executors.newThreadPerTaskExecutor(Thread.ofPlatform().factory())) {
+            List<Conversation> idle = open(site, IDLE);
+            List<Conversation> busy = open(site, BUSY);
+            List<Conversation.Seen> servers = new ArrayList<>();
+            for (Conversation conversation : idle) {
+                servers.add(conversation.seen());
+            }
+            assertThat(servers.getFirst().address().equals(Site.CLIENT_V4))
+                    .as("the servers see the client's address in %s", mode)
+                    .isEqualTo(mode == Mode.NAT);
+
+            AtomicBoolean over = new AtomicBoolean();
+            AtomicLong questions = new AtomicLong();
+            List<Future<?>> talks = busy.stream()
+                    .<Future<?>>map(conversation -> clients.submit(() -> talk(conversation, over, questions)))
+                    .toList();
+            AtomicLong tried = new AtomicLong();
+            AtomicLong succeeded = new AtomicLong();
+            List<Future<?>> newcomers = new ArrayList<>();
+            for (int i = 0; i < NEWCOMERS; i++) {
+                newcomers.add(clients.submit(() -> comeAndGo(site, over, tried, succeeded)));
+            }
+            SynFlood.Sent sent;
+            try {
+                sent = SynFlood.run(flooder, site.balancer(), "flood", Site.VIP_V4, Site.PORT, FLOOD, false);
+            } finally {
+                over.set(true);
+            }
+            for (Future<?> talk : talks) {
+                talk.get();
+            }
+            for (Future<?> newcomer : newcomers) {
+                newcomer.get();
+            }
+
+            for (int i = 0; i < IDLE; i++) {
+                assertThat(idle.get(i).seen()).as("idle flow %d in %s", i, mode).isEqualTo(servers.get(i));
+            }
+            Proof.say(
+                    "%s, tables for %,d connections: %.0f SYNs a second for %d s, %s; %d idle and %d busy flows live (%d questions answered); %d of %d new"
+                            + " connections succeeded",
+                    mode,
+                    settings.maxConnections(),
+                    sent.syns() / (double) FLOOD.toSeconds(),
+                    FLOOD.toSeconds(),
+                    sent.way(),
+                    IDLE,
+                    BUSY,
+                    questions.get(),
+                    succeeded.get(),
+                    tried.get());
+            assertThat(tried.get()).as("attempts in %s", mode).isGreaterThan(NEWCOMERS);
+            assertThat(succeeded.get()).as("new connections in %s", mode).isGreaterThanOrEqualTo((long)
+                    Math.ceil(0.9 * tried.get()));
+            idle.forEach(Conversation::close);
+            busy.forEach(Conversation::close);
+        }
+    }
+
+    /**
+     * Adds a separate host and link for the flood. On the clients' link, the flood would fill the queue, and client
+     * packets would be lost before they reach Weir.
+     */
+    static Host flooder(Site site) {
+        Host flooder = site.lab().host("flooder");
+        site.lab().link(site.balancer(), "flood", flooder, "eth0").withoutOffloads();
+        site.balancer().address("flood", "10.63.0.1/24");
+        flooder.address("eth0", "10.63.0.2/24");
+        site.balancer().route("10.64.0.0/10", "10.63.0.2");
+        return flooder;
+    }
+
+    static Listen bothCables(Listen listen) {
+        return new Listen(List.of("front", "flood"), listen.port(), listen.address(), listen.protocols());
+    }
+
+    static List<Conversation> open(Site site, int count) {
+        return Crowd.open(count, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT));
+    }
+
+    private static Void talk(Conversation conversation, AtomicBoolean over, AtomicLong questions) throws IOException {
+        Conversation.Seen server = conversation.seen();
+        while (!over.get()) {
+            assertThat(conversation.seen()).isEqualTo(server);
+            questions.incrementAndGet();
+        }
+        return null;
+    }
+
+    private static Void comeAndGo(Site site, AtomicBoolean over, AtomicLong tried, AtomicLong succeeded) {
+        while (!over.get()) {
+            tried.incrementAndGet();
+            try (Conversation conversation = Conversation.tcp(
+                    site.client(),
+                    new java.net.InetSocketAddress(0).getAddress(),
+                    Site.VIP_V4,
+                    Site.PORT,
+                    TIMEOUT_MS)) {
+                conversation.seen();
+                succeeded.incrementAndGet();
+            } catch (IOException failed) {
+                // Ignore the failure, because the test counts only successful connections.
+            }
+        }
+        return null;
+    }
+}

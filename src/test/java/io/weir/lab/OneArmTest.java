@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import io.weir.lab.Site.Frames;
+import io.weir.model.Settings.XdpMode;
+import io.weir.testing.LabTest;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.ClassOrderer;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.TestClassOrder;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Runs two groups of tests on one node of a one-arm {@link Site}. The second takes the IPv6 address of a server away. */
+@LabTest
+@TestClassOrder(ClassOrderer.OrderAnnotation.class)
+class OneArmTest {
+
+    private static Site site;
+    private static Weir weir;
+
+    @BeforeAll
+    static void build() {
+        site = Site.oneArm(2, Frames.WHOLE);
+        weir = new Weir(site.balancer(), "weir");
+    }
+
+    @AfterAll
+    static void close() {
+        site.close();
+    }
+
+    @Nested
+    @Order(1)
+    @ParameterizedClass(name = "{0}")
+    @EnumSource(names = {"NATIVE"})
+    class Shapes extends ShapeCases {
+        Shapes() {
+            super(site, weir);
+        }
+    }
+
+    @Nested
+    @Order(2)
+    @ParameterizedClass(name = "{0}")
+    @EnumSource(XdpMode.class)
+    class TargetAddresses extends TargetAddressCases {
+        TargetAddresses() {
+            super(site, weir);
+        }
+    }
+}

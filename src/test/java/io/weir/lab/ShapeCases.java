@@ -1,0 +1,78 @@
+package io.weir.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.model.Settings;
+import io.weir.model.Settings.XdpMode;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests small exchanges, fragments and bulk data in both families. A subclass chooses the site and lists the XDP modes. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class ShapeCases {
+
+    private static final int FEW = 30;
+    private static final int BULK_MEGABYTES = 48;
+
+    @Parameter
+    XdpMode mode;
+
+    private Echo echo;
+    private final Site site;
+    private final Weir weir;
+
+    ShapeCases(Site site, Weir weir) {
+        this.site = site;
+        this.weir = weir;
+    }
+
+    @BeforeAll
+    void startEcho() {
+        echo = Echo.serve(site.serverHost(1), BULK_MEGABYTES);
+    }
+
+    @BeforeParameterizedClassInvocation
+    void switchTo(XdpMode next) {
+        site.client().usePorts(10_000 + 3000 * next.ordinal(), 3000);
+        String text = weir.text(site.withEcho(site.desired(Settings.DEFAULT.withXdpMode(next), 50, 50)));
+        site.switchTo(next, () -> weir.runOrReconfigure(text));
+        assertThat(weir.attachedAs("front")).isEqualToIgnoringCase(next.name());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void small_exchanges_reach_both_servers(String vip) {
+        assertThat(Crowd.ask(FEW, () -> Conversation.tcp(site.client(), vip, Site.PORT))
+                        .keySet())
+                .containsExactly("web1", "web2");
+        assertThat(Crowd.ask(FEW, () -> Conversation.udp(site.client(), vip, Site.PORT))
+                        .keySet())
+                .containsExactly("web1", "web2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void fragments_of_a_large_datagram_reach_the_same_host_in_both_directions(String vip) {
+        String eightKilobytes = "x".repeat(8192);
+        Crowd.repeat(FEW, () -> {
+            try (Conversation conversation = Conversation.udp(site.client(), vip, Site.PORT)) {
+                String first = conversation.ask(eightKilobytes);
+                assertThat(conversation.ask(eightKilobytes)).isEqualTo(first);
+                return first;
+            }
+        });
+        assertThat(weir.verdict("fragment_unknown")).isZero();
+        Proof.say("%s: %d datagrams of 8 KB in fragments, and their answers, through %s", mode, 2 * FEW, vip);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
+    void bulk_data_arrives_intact(String vip) throws Exception {
+        echo.returnsTo(site.client(), vip);
+        Proof.say("%s: %d MB there and back, byte for byte, through %s", mode, echo.megabytes(), vip);
+    }
+}

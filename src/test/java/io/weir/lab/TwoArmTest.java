@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.lab;
+
+import io.weir.lab.Site.Frames;
+import io.weir.model.Mode;
+import io.weir.model.Settings;
+import io.weir.testing.LabTest;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.ClassOrderer;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestClassOrder;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Runs several groups of tests on one node of a two-arm {@link Site}. The first two need the offloads of the cables, which the others turn off. Each group has its own client ports. */
+@LabTest
+@TestClassOrder(ClassOrderer.OrderAnnotation.class)
+class TwoArmTest {
+
+    private static Site site;
+    private static Weir weir;
+
+    @BeforeAll
+    static void build() {
+        site = Site.twoArm(3, Frames.OFFLOADED);
+        weir = new Weir(site.balancer(), "weir");
+    }
+
+    @AfterAll
+    static void close() {
+        site.close();
+    }
+
+    @Nested
+    @Order(1)
+    class Nat extends NatCases {
+        Nat() {
+            super(site, weir);
+        }
+    }
+
+    @Nested
+    @Order(2)
+    @ParameterizedClass(name = "{0}")
+    @EnumSource(names = {"GENERIC", "TC"})
+    class Shapes extends ShapeCases {
+        Shapes() {
+            super(site, weir);
+        }
+    }
+
+    @Nested
+    @Order(3)
+    class ManualFirewall extends ManualFirewallCases {
+        ManualFirewall() {
+            super(site, weir);
+        }
+    }
+
+    /** Runs last, because it fills the flow table. */
+    @Nested
+    @Order(4)
+    class Flood {
+        @Test
+        void established_flows_survive_a_syn_flood_and_new_connections_succeed_in_nat_and_full_nat() throws Exception {
+            site.cables().forEach(Link::withoutOffloads);
+            site.client().usePorts(4000, 28_000);
+            FloodedSite.flood(site, weir, Settings.DEFAULT, Mode.NAT, Mode.FULL_NAT);
+        }
+    }
+}
