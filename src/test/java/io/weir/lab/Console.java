@@ -78,6 +78,21 @@ record Console(Host host) {
                 .toList();
     }
 
+    /** Returns the failure counts of the proxies that match a pattern, as "proxy target failure count". */
+    List<String> failures(String proxies) {
+        return get("traffic")
+                .path("failures")
+                .valueStream()
+                .filter(row -> row.path("proxy-name").asText().matches(proxies))
+                .map(row -> String.join(
+                        " ",
+                        row.path("proxy-name").asText(),
+                        row.path("target-id").asText("-"),
+                        row.path("failure").asText(),
+                        row.path("connections").asText()))
+                .toList();
+    }
+
     /** Returns the drain status of a target from the admin API. */
     JsonNode drain(Endpoint target) {
         return get("drains/" + target).path(0);

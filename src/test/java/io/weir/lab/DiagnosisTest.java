@@ -235,7 +235,8 @@ class DiagnosisTest extends TraceCases {
         flood(clients);
         long seconds = 2 + Duration.ofNanos(System.nanoTime() - began).toSeconds();
 
-        Await.until("all are counted", () -> counts("flooded").equals(List.of("flooded - denied " + clients)));
+        Await.until(
+                "all are counted", () -> console.failures("flooded").equals(List.of("flooded - denied " + clients)));
         long omitted = console.get("connections/failed?limit=1").path("omitted").asLong();
         assertThat(clients - omitted)
                 .as("100 a second, and a few of processors that race")
@@ -382,21 +383,7 @@ class DiagnosisTest extends TraceCases {
 
     /** Returns the failure counts, excluding the proxies "flooded" and "unseen", which other tests use. */
     private static List<String> counts() {
-        return counts("(?!flooded|unseen).*");
-    }
-
-    private static List<String> counts(String proxies) {
-        return console.get("traffic")
-                .path("failures")
-                .valueStream()
-                .filter(row -> row.path("proxy-name").asText().matches(proxies))
-                .map(row -> String.join(
-                        " ",
-                        row.path("proxy-name").asText(),
-                        row.path("target-id").asText("-"),
-                        row.path("failure").asText(),
-                        row.path("connections").asText()))
-                .toList();
+        return console.failures("(?!flooded|unseen).*");
     }
 
     private static Stream<String> log() {
