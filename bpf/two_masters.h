@@ -91,20 +91,17 @@ static __always_inline void note_announcement(const struct packet *packet, const
 	const __u8 no_mac[ETH_ALEN] = {};
 	const __u32 now = jiffies();
 
-	/* Remember this host's own announcements, because they also arrive on its other interfaces in the same network. */
-	set_origin(key, 0, ethernet->h_source);
+	set_origin(key, packet->interface, no_mac);
 	if (packet->egress) {
-		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
-		set_origin(key, packet->interface, no_mac);
 		bpf_map_delete_elem(&announcements, key);
 		return;
 	}
-	/* Masters that share a virtual MAC address give the same answer. */
-	if (bpf_map_lookup_elem(&announcements, key) ||
-	    is_local_mac(local_mac_key(ethernet->h_source, packet->interface)))
-		return;
-	set_origin(key, packet->interface, no_mac);
-	bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
+	/*
+	 * This host's own announcements arrive on its other interfaces in the same network. Another master with a MAC of
+	 * this host shares a virtual MAC address, and so gives the same answer.
+	 */
+	if (!is_local_mac(local_mac_key(ethernet->h_source, ANY_INTERFACE)))
+		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
 }
 
 /* Whether another host has announced the key's address, and this is the neighbour's first request since then. */

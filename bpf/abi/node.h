@@ -50,8 +50,10 @@ WEIR_ASSERT_SIZE(struct retiring_link, 8);
 
 /*
  * A local MAC is a destination MAC that an interface accepts. An interface may have several, for example the virtual
- * MACs of VRRP. The lookup key consists of the MAC, followed by the low 16 bits of the interface index.
+ * MACs of VRRP. The lookup key consists of the MAC, followed by the low 16 bits of the interface index. Each MAC
+ * is also stored with ANY_INTERFACE.
  */
+#define ANY_INTERFACE 0
 #define LOCAL_MAC_MASK 0xffffffffffffULL
 #define LOCAL_MAC_SLOTS 16
 
@@ -63,11 +65,10 @@ struct own_address {
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
 /*
- * A key of the map "announcements", see two_masters.h. There are three kinds:
+ * A key of the map "announcements", see two_masters.h. There are two kinds:
  *
  * - With only the interface: another host has announced the address there.
  * - With the interface and a MAC: the request of the neighbour with that MAC was dropped.
- * - With only a MAC: this host has announced the address from that MAC.
  */
 struct announcement_key {
 	struct own_address address;

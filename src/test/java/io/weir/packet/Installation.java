@@ -150,13 +150,18 @@ final class Installation implements AutoCloseable {
 
     /** Makes each interface accept the MACs of all interfaces, because some tests send on the wrong interface. */
     private void localMacs(Arena arena) {
-        for (Side at : Side.values()) {
-            for (Side side : Side.values()) {
-                MemorySegment macKey =
-                        arena.allocateFrom(ValueLayout.JAVA_LONG, side.mac().localMacKey(surroundings.index(at)));
-                map(MapShape.LOCAL_MACS).update(macKey, number(1, arena));
+        for (Side side : Side.values()) {
+            addLocalMac(side.mac(), 0, arena);
+            for (Side at : Side.values()) {
+                addLocalMac(side.mac(), surroundings.index(at), arena);
             }
         }
+        addLocalMac(Mac.UNATTACHED, 0, arena);
+    }
+
+    private void addLocalMac(Mac mac, int interfaceIndex, Arena arena) {
+        MemorySegment macKey = arena.allocateFrom(ValueLayout.JAVA_LONG, mac.localMacKey(interfaceIndex));
+        map(MapShape.LOCAL_MACS).update(macKey, number(1, arena));
     }
 
     private void addresses(Arena arena) {

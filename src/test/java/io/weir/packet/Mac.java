@@ -8,6 +8,9 @@ public record Mac(long bits) {
 
     public static final Mac NONE = new Mac(0);
 
+    /** The address of an interface of the load balancer to which the data path is not attached. */
+    static final Mac UNATTACHED = new Mac(0x0200_0000_7f01L);
+
     public byte[] bytes() {
         byte[] bytes = new byte[6];
         for (int i = 0; i < 6; i++) {

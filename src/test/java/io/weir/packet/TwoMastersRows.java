@@ -81,6 +81,10 @@ final class TwoMastersRows {
                             other.passes(link.announcement(OWN_MAC));
                             other.passes(link.request(TARGET));
                         }),
+                        passing("an announcement from an interface without Weir is not another master's", link -> {
+                            link.passes(link.announcement(Mac.UNATTACHED));
+                            link.passes(link.request(TARGET));
+                        }),
                         passing("requests are answered after an announcement from a shared virtual MAC", link -> {
                             link.passes(link.announcement(OWN_MAC));
                             link.passes(link.request(TARGET));

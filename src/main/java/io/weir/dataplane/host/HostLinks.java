@@ -127,7 +127,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
 
     /**
      * Returns the keys of the map {@code local_macs}. Each interface accepts its own MAC address and those of the
-     * interfaces stacked on it.
+     * interfaces stacked on it. The index 0 has the addresses of all interfaces.
      */
     public Set<Long> localMacs() {
         Set<Long> localMacs = new LinkedHashSet<>();
@@ -143,6 +143,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
         }
         if (link.hardwareType() == NetworkInterfaces.ARPHRD_ETHER) {
             localMacs.add(NodeAbi.localMacKey(at, link.mac()));
+            localMacs.add(NodeAbi.localMacKey(0, link.mac()));
         }
         links.values().stream()
                 .filter(upper -> upper.standsOn(link))

@@ -90,7 +90,13 @@ class HostLinksTest {
                         at(BOND, 11),
                         at(BRIDGE, 13),
                         at(PORT, 13),
-                        at(PORT, 14));
+                        at(PORT, 14),
+                        anywhere(CARD_MAC),
+                        anywhere(VIRTUAL_MAC),
+                        anywhere(11),
+                        anywhere(12),
+                        anywhere(13),
+                        anywhere(14));
     }
 
     @ParameterizedTest
@@ -114,6 +120,10 @@ class HostLinksTest {
 
     private static long at(NetworkLink link, long mac) {
         return NodeAbi.localMacKey(link.index(), mac);
+    }
+
+    private static long anywhere(long mac) {
+        return NodeAbi.localMacKey(0, mac);
     }
 
     private static NetworkLink link(int index, String name, String kind, long mac, int lower, int master) {
