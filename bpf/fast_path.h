@@ -234,7 +234,7 @@ static __always_inline int forward_found(hook_context *context, const struct pac
 	if (unlikely(!hop || !can_send_at_xdp(context, packet, hop, mode)))
 		return exit_with(SLOW_PATH);
 
-	mode_rewrite(&rewrite, found->flow, (const void *)(found->flow + 1), packet->family, direction, mode);
+	mode_rewrite_fast(&rewrite, found->flow, packet, direction, mode);
 	if (unlikely(!flow_is_unchanged(found->flow, found->word, rewrite_dependency(&rewrite))))
 		return exit_with(SLOW_PATH);
 	if (mode_keeps_addresses(mode) ? packet->bytes + tunnel_overhead(rewrite.tunnel) > hop->mtu :

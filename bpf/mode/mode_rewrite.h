@@ -42,6 +42,27 @@ static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct f
 		full_nat_rewrite(rewrite, flow, addresses, family, direction);
 }
 
+/*
+ * The fast path's version of mode_rewrite(), for a record in the flow table. A full-NAT reply was found by its
+ * destination, which is the flow's source address and port. Taking both from the packet saves a map lookup.
+ */
+static __always_inline void mode_rewrite_fast(struct rewrite *rewrite, const struct flow *flow,
+					      const struct packet *packet, enum direction direction,
+					      enum flow_mode mode)
+{
+	const struct flow_addresses *addresses = (const void *)(flow + 1);
+	const bool is_wide = packet->family == FAMILY_V6 || mode & MODE_CROSS_FAMILY;
+	const struct flow_key *key = &packet->key;
+
+	if (direction == DIRECTION_FORWARD || !(mode & MODE_FULL_NAT)) {
+		mode_rewrite(rewrite, flow, addresses, packet->family, direction, mode);
+		return;
+	}
+	mode_rewrite(rewrite, flow, addresses, packet->family, direction, mode & ~MODE_FULL_NAT);
+	end_rewrite_set(&rewrite->destination, is_wide ? 4 : 1, key->destination, key->destination_port,
+			is_wide ? addresses->client : &flow->client, flow->client_port);
+}
+
 /* Fills in scratch->rewrite for the flow in scratch->entry, except for the next hop. */
 __noinline int mode_rewrite_entry(struct scratch *scratch, enum direction direction)
 {
