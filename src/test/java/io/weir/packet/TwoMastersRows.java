@@ -16,6 +16,7 @@ import io.weir.model.IpAddress.Family;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Test cases for ARP and neighbour discovery while another host has an address of this host, that of OWN_TARGET. */
@@ -32,7 +33,7 @@ final class TwoMastersRows {
 
     static List<Row> all() {
         return Stream.of(
-                        List.of(withoutOverride()),
+                        List.of(withoutOverride(), insideIpv4()),
                         dropping(
                                 "after another master's announcement, each neighbour's request is left to it", link -> {
                                     link.passes(link.request(TARGET));
@@ -107,8 +108,28 @@ final class TwoMastersRows {
     }
 
     private static Row withoutOverride() {
-        return rows("an advertisement without the Override flag does not count as an announcement", link -> {
-                    link.passes(link.discovery(ADVERTISEMENT, 0, OWN_TARGET, OWN_TARGET)
+        return ignored(
+                "an advertisement without the Override flag does not count as an announcement",
+                link -> link.discovery(ADVERTISEMENT, 0, OWN_TARGET, OWN_TARGET));
+    }
+
+    private static Row insideIpv4() {
+        Transport advertisement = new Transport.Icmp(
+                Family.V6,
+                ADVERTISEMENT,
+                0,
+                OVERRIDE,
+                OWN_TARGET.address(Family.V6).bytes());
+        return ignored(
+                "an advertisement in an IPv4 packet does not count as an announcement",
+                _ -> Packet.between(Family.V4, THIRD_TARGET, OWN_TARGET, advertisement)
+                        .withHops(255));
+    }
+
+    /** Returns a row in which a neighbour solicitation still passes after another host has sent this packet. */
+    private static Row ignored(String sentence, Function<Link, Packet> packet) {
+        return rows(sentence, link -> {
+                    link.passes(packet.apply(link)
                             .with(link.everyone(), OTHER_MASTER)
                             .frame());
                     link.passes(link.request(TARGET));
