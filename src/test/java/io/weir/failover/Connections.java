@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -24,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 
 /**
  * The client process, which {@link CheckingClient} controls through text commands. It handles all connections on one
@@ -178,6 +180,13 @@ public final class Connections {
         await("the connections are established", TIMEOUT, () -> {
             return vacant.isEmpty() && held.stream().allMatch(Talk::isSettled);
         });
+        // A measurement counts only the connections that are open when it begins, so it would not notice these.
+        Map<String, Long> failures = order(() -> held.stream()
+                .flatMap(talk -> talk.failure().stream())
+                .collect(Collectors.groupingBy(reason -> reason, Collectors.counting())));
+        if (!failures.isEmpty()) {
+            throw new IllegalStateException("connections failed before the measurement: " + failures);
+        }
         return true;
     }
 
