@@ -179,19 +179,20 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <!-- Labs wait for a third of their time, so three forks fill two processors. Resource names contain the process id. -->
-          <forkCount>3</forkCount>
+          <!-- Labs wait for half of their time, so four forks fill two processors. Resource names contain the process id. -->
+          <forkCount>4</forkCount>
           <!-- A fixed order of classes and methods, in which the longest test, PackageTest, begins early. -->
           <runOrder>reversealphabetical</runOrder>
           <reuseForks>true</reuseForks>
           <!-- The C2 compiler pays off only in the simulations, so it gets only the hottest methods. -->
           <argLine>
-            --enable-native-access=ALL-UNNAMED -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=${weir.tier}
+            --enable-native-access=ALL-UNNAMED -Xmx1g -XX:+UseSerialGC -XX:+UseTransparentHugePages -Xlog:pagesize=off
+            -XX:TieredStopAtLevel=${weir.tier}
             -XX:Tier4InvocationThreshold=200000 -XX:Tier4MinInvocationThreshold=20000 -XX:Tier4CompileThreshold=300000
             -XX:Tier4BackEdgeThreshold=600000
           </argLine>
           <!-- The tests start the program several hundred times. Benchmarks start it as users do. -->
-          <systemPropertyVariables><weir.fixedArchive>true</weir.fixedArchive></systemPropertyVariables>
+          <systemPropertyVariables><weir.quickStart>true</weir.quickStart></systemPropertyVariables>
           <excludedGroups>${weir.excluded}</excludedGroups>
           <trimStackTrace>true</trimStackTrace>
           <useFile>true</useFile>

@@ -28,7 +28,7 @@ run_tests() {
     require_tests "${names[@]}"
     need_packages "${RUNTIME_PACKAGES[@]}" "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" "${servers[@]}"
     find_java
-    build_program
+    build_everything
     mount_bpffs
     if ((${#names[@]})); then
         arguments+=("-Dtest=$(IFS=,; echo "${names[*]}")" -Dsurefire.failIfNoSpecifiedTests=true)
@@ -48,7 +48,7 @@ run_tests() {
 
 # The caller may ignore SIGHUP, and every child process would inherit that.
 maven_test() {
-    (cd "$ROOT" && env --default-signal=HUP mvn -B -ntp -Dstyle.color=never test "$@") 2>&1 | tee -a "$TARGET/test.log" | show_progress
+    (cd "$ROOT" && env --default-signal=HUP mvn -B -ntp -Dstyle.color=never surefire:test "$@") 2>&1 | tee -a "$TARGET/test.log" | show_progress
 }
 
 # Checks the test names, because Maven silently ignores an unknown name if another one matches.

@@ -41,9 +41,11 @@ public final class BuiltProgram {
         Path classes = target.resolve("weir.jsa");
         if (Files.isReadable(classes)) {
             words.addAll(List.of("-XX:SharedArchiveFile=" + classes, "-Xlog:aot=off", "-Xlog:cds=off"));
-            if (Boolean.getBoolean("weir.fixedArchive")) {
+            if (Boolean.getBoolean("weir.quickStart")) {
                 // By default the JVM maps the archive to a random address and rewrites its pointers at each start.
                 words.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:ArchiveRelocationMode=0"));
+                // Huge pages save page faults, and cost memory. The JVM warns on stdout if the kernel has none.
+                words.addAll(List.of("-XX:+UseTransparentHugePages", "-Xlog:pagesize=off"));
             }
         }
         words.add("io.weir.Main");
