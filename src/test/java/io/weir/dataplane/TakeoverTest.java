@@ -13,7 +13,6 @@ import io.weir.dataplane.flows.FlowTable;
 import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.host.PinDirectory;
 import io.weir.dataplane.maps.Counters;
-import io.weir.dataplane.maps.NatPrograms;
 import io.weir.dataplane.maps.SettingsTable;
 import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.Takeover.Step;
@@ -58,9 +57,6 @@ class TakeoverTest {
     private final Set<Integer> maps = new TreeSet<>();
     private final Set<Integer> programs = new TreeSet<>();
 
-    /** The BPF objects of each start. One upgrade in each mode has the complete ones. */
-    private ObjectFiles files = NatPrograms.files();
-
     /** The reasons for which a starting process must copy the flows to new BPF maps. */
     enum Change {
         SIZE,
@@ -92,13 +88,13 @@ class TakeoverTest {
     @Tag("slow")
     void a_migration_survives_a_crash_after_any_step_in_tc_and_native_xdp_mode(Change change, XdpMode mode)
             throws Exception {
-        files = ObjectFiles.shipped();
         killAfterEachStep(change, mode);
     }
 
     private void killAfterEachStep(Change change, XdpMode mode) throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.open(mode, files).close();
+            lab.inside("lb", () -> lab.open(mode, TrafficLab.VIP, TrafficLab.TARGET))
+                    .close();
             conversations.add(lab.new Conversation(server, TrafficLab.VIP));
             List<Step> killedAfter = new ArrayList<>();
             for (boolean killed = true; killed; ) {
@@ -122,7 +118,8 @@ class TakeoverTest {
     @Test
     void a_start_finishes_an_interrupted_migration_and_then_applies_a_new_connection_limit() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.open(XdpMode.TC, files).close();
+            lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
+                    .close();
             conversations.add(lab.new Conversation(server, TrafficLab.VIP));
             List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE, Step.COPIED));
             killAfter(killedAfter, lab.settings().withMaxConnections(2000));
@@ -140,12 +137,13 @@ class TakeoverTest {
 
     @Test
     void a_flow_is_counted_and_expires_normally_if_it_opens_during_an_upgrade() throws Exception {
-        files = ObjectFiles.shipped();
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.open(XdpMode.NATIVE, files).close();
+            lab.inside("lb", () -> lab.open(XdpMode.NATIVE, TrafficLab.VIP, TrafficLab.TARGET))
+                    .close();
             conversations.add(lab.new Conversation(server, TrafficLab.VIP));
             Settings settings = prepare(Change.ABI, 0);
-            try (KernelDataplane dataplane = reopen(settings, step -> converseAfter(step, server))) {
+            try (KernelDataplane dataplane =
+                    lab.inside("lb", () -> TrafficLab.reopen(settings, step -> converseAfter(step, server)))) {
                 exchange();
                 assertThat(conversations).hasSize(3);
                 assertThat(dataplane.counters().active(1)).isEqualTo(3);
@@ -181,13 +179,15 @@ class TakeoverTest {
     @EnumSource(Change.class)
     void flows_that_end_during_a_migration_are_reported_once_and_leave_no_records(Change change) throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.open(XdpMode.NATIVE, files).close();
+            lab.inside("lb", () -> lab.open(XdpMode.NATIVE, TrafficLab.VIP, TrafficLab.TARGET))
+                    .close();
             for (int i = 0; i < 4; i++) {
                 conversations.add(lab.new Conversation(server, TrafficLab.VIP));
             }
             Settings settings = prepare(change, 0);
             Path before = lab.pins().resolve(change == Change.ABI ? OTHER_ABI.toString() : AbiCheck.hash());
-            try (KernelDataplane dataplane = reopen(settings, step -> endAfter(step, server, before))) {
+            try (KernelDataplane dataplane =
+                    lab.inside("lb", () -> TrafficLab.reopen(settings, step -> endAfter(step, server, before)))) {
                 assertThat(conversations).hasSize(6);
                 for (TrafficLab.Conversation conversation : conversations) {
                     conversation.hangUp();
@@ -249,9 +249,9 @@ class TakeoverTest {
 
     @Test
     void flows_survive_an_upgrade_that_follows_an_interrupted_migration() throws Exception {
-        files = ObjectFiles.shipped();
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.open(XdpMode.TC, files).close();
+            lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
+                    .close();
             conversations.add(lab.new Conversation(server, TrafficLab.VIP));
             List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE, Step.COPIED));
             assertThat(killAfter(killedAfter, lab.settings().withMaxConnections(20_000)))
@@ -271,7 +271,8 @@ class TakeoverTest {
     @Test
     void a_new_connection_limit_is_refused_if_it_is_below_the_current_flow_count() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.open(XdpMode.TC, files).close();
+            lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
+                    .close();
             for (int i = 0; i < 3; i++) {
                 conversations.add(lab.new Conversation(server, TrafficLab.VIP));
             }
@@ -289,7 +290,8 @@ class TakeoverTest {
     @Test
     void terminated_flows_do_not_prevent_lowering_the_connection_limit() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            try (KernelDataplane dataplane = lab.open(XdpMode.TC, files)) {
+            try (KernelDataplane dataplane =
+                    lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))) {
                 for (int i = 0; i < 2; i++) {
                     try (TrafficLab.Conversation ended = lab.new Conversation(server, TrafficLab.VIP)) {
                         ended.exchange(1);
@@ -297,7 +299,7 @@ class TakeoverTest {
                     }
                 }
             }
-            try (KernelDataplane dataplane = reopen(lab.settings(), Steps.UNWATCHED)) {
+            try (KernelDataplane dataplane = lab.inside("lb", () -> TrafficLab.reopen(lab.settings()))) {
                 conversations.add(lab.new Conversation(server, TrafficLab.VIP));
                 assertThat(dataplane.counters().expiry().flows()).isEqualTo(3);
             }
@@ -308,7 +310,8 @@ class TakeoverTest {
     @Test
     void a_new_connection_limit_does_not_apply_until_the_new_programs_are_attached() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            lab.open(XdpMode.TC, files).close();
+            lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
+                    .close();
             conversations.add(lab.new Conversation(server, TrafficLab.VIP));
             Settings more = lab.settings().withMaxConnections(20_000);
             List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE));
@@ -375,12 +378,12 @@ class TakeoverTest {
     private boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
         int wanted = earlier.size();
         // A process that crashes before step REPLACED attaches no program. If it did, the stubs would break forwarding.
-        ObjectFiles loaded = wanted < Step.REPLACED.ordinal() ? StubPrograms.files() : files;
+        ObjectFiles files = wanted < Step.REPLACED.ordinal() ? StubPrograms.files() : ObjectFiles.shipped();
         List<Step> steps = new ArrayList<>();
         try {
             lab.inside(
                             "lb",
-                            () -> TrafficLab.reopen(settings, loaded, step -> {
+                            () -> TrafficLab.reopen(settings, files, step -> {
                                 steps.add(step);
                                 if (steps.size() > wanted) {
                                     throw new Killed();
@@ -394,13 +397,9 @@ class TakeoverTest {
         }
     }
 
-    private KernelDataplane reopen(Settings settings, Steps steps) throws Exception {
-        return lab.inside("lb", () -> TrafficLab.reopen(settings, files, steps));
-    }
-
     private void restart(Settings settings, List<Step> killedAfter) throws Exception {
         String when = "killed after " + killedAfter;
-        try (KernelDataplane dataplane = reopen(settings, Steps.UNWATCHED)) {
+        try (KernelDataplane dataplane = lab.inside("lb", () -> TrafficLab.reopen(settings))) {
             exchange();
             assertThat(ConfirmedFlows.of(dataplane))
                     .as(when)

@@ -86,11 +86,6 @@ final class TrafficLab {
         return configure(reopen(settings), mode, vip, target);
     }
 
-    /** Opens a data path of the given BPF objects that forwards from {@link #VIP} to {@link #TARGET}. */
-    KernelDataplane open(XdpMode mode, ObjectFiles files) throws Exception {
-        return inside("lb", () -> configure(reopen(settings, files, Takeover.Steps.UNWATCHED), mode, VIP, TARGET));
-    }
-
     /** Adds one proxy and one target to a data path, and attaches it to the interfaces "front" and "back". */
     static KernelDataplane configure(KernelDataplane dataplane, XdpMode mode, String vip, String target) {
         IpAddress.Family family = IpAddress.parse(vip).family();
@@ -128,7 +123,11 @@ final class TrafficLab {
 
     /** Opens the data path as a restarted node does. */
     static KernelDataplane reopen(Settings settings) {
-        return reopen(settings, ObjectFiles.shipped(), Takeover.Steps.UNWATCHED);
+        return reopen(settings, Takeover.Steps.UNWATCHED);
+    }
+
+    static KernelDataplane reopen(Settings settings, Takeover.Steps steps) {
+        return reopen(settings, ObjectFiles.shipped(), steps);
     }
 
     static KernelDataplane reopen(Settings settings, ObjectFiles files, Takeover.Steps steps) {

@@ -2,8 +2,6 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.maps.NatPrograms;
-import io.weir.dataplane.upgrade.Takeover.Steps;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.model.IpAddress;
@@ -38,7 +36,7 @@ class TrafficRestartTest {
     @Test
     void connection_of_a_removed_listener_survives_a_restart() throws Exception {
         Image.ServiceKey anywhere = new Image.ServiceKey(Optional.empty(), 2, 80, 0, Protocol.TCP);
-        KernelDataplane first = lab.open(XdpMode.TC, NatPrograms.files());
+        KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET));
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
             try (first) {
@@ -48,7 +46,7 @@ class TrafficRestartTest {
                         new Image.ServiceKey(Optional.of(IpAddress.parse(TrafficLab.VIP)), 0, 80, 0, Protocol.TCP)));
                 conversation.exchange(1);
             }
-            try (KernelDataplane _ = reopen(settings)) {
+            try (KernelDataplane _ = lab.inside("lb", () -> TrafficLab.reopen(settings))) {
                 conversation.exchange(2);
             }
         }
@@ -56,18 +54,20 @@ class TrafficRestartTest {
 
     @Test
     void connection_survives_restarts_that_resize_the_table() throws Exception {
-        try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
-            KernelDataplane first = lab.open(XdpMode.NATIVE, NatPrograms.files());
-            try (TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
+        try (ServerSocket server = lab.listen("10.0.2.2")) {
+            KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.NATIVE, "10.0.1.1", "10.0.2.2"));
+            try (TrafficLab.Conversation conversation = lab.new Conversation(server, "10.0.1.1")) {
                 conversation.exchange(1);
                 first.close();
                 conversation.exchange(2);
-                try (KernelDataplane second = reopen(settings.withMaxConnections(3000))) {
+                try (KernelDataplane second =
+                        lab.inside("lb", () -> TrafficLab.reopen(settings.withMaxConnections(3000)))) {
                     conversation.exchange(3);
                     assertThat(ConfirmedFlows.of(second)).hasSize(1);
                     assertThat(second.flowsOn(1)).isEqualTo(1);
                 }
-                try (KernelDataplane third = reopen(settings.withMaxConnections(20_000))) {
+                try (KernelDataplane third =
+                        lab.inside("lb", () -> TrafficLab.reopen(settings.withMaxConnections(20_000)))) {
                     conversation.exchange(4);
                     conversation.hangUp();
                     // The flows were copied to the resized table. When a copied flow expires, the flow counters must
@@ -77,9 +77,5 @@ class TrafficRestartTest {
                 }
             }
         }
-    }
-
-    private KernelDataplane reopen(Settings changed) throws Exception {
-        return lab.inside("lb", () -> TrafficLab.reopen(changed, NatPrograms.files(), Steps.UNWATCHED));
     }
 }

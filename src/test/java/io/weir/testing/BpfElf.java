@@ -6,7 +6,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.IntStream;
 
 /** The functions of a compiled BPF object, read from its ELF file (elf(5), 64 bits, little-endian). */
@@ -20,15 +19,11 @@ public final class BpfElf {
     private static final int SHT_REL = 9;
     private static final int STT_FUNC = 2;
 
-    /** The relocation type of a function call. */
-    private static final int R_BPF_64_32 = 10;
-
     /** Opcodes of RFC 9669. */
     private static final int CALL = 0x85;
 
     private static final int LOAD_WIDE = 0x18;
     private static final int MOVE_REGISTER = 0xbf;
-    private static final int MOVE_IMMEDIATE = 0xb7;
 
     /** The source register value that marks a call to a function of the object, rather than to a helper. */
     private static final int PSEUDO_CALL = 1;
@@ -130,32 +125,6 @@ public final class BpfElf {
         return ByteBuffer.wrap(file.array().clone())
                 .put(position(program), new byte[] {(byte) MOVE_REGISTER, (byte) 0x90, 0, 0, 0, 0, 0, 0})
                 .array();
-    }
-
-    /**
-     * Returns a copy of the object in which each call of the named global functions is replaced by the result 0. libbpf
-     * then leaves these functions out of the programs, with everything that only they call.
-     */
-    public byte[] withoutCallsOf(Set<String> names) {
-        ByteBuffer copy = ByteBuffer.wrap(file.array().clone()).order(ByteOrder.LITTLE_ENDIAN);
-        for (int index = 0; index < sections.size(); index++) {
-            Section table = sections.get(index);
-            if (table.type() != SHT_REL) {
-                continue;
-            }
-            int kept = 0;
-            for (int at = table.offset(); at < table.offset() + table.size(); at += RELOCATION_BYTES) {
-                if (file.getInt(at + 8) == R_BPF_64_32
-                        && names.contains(symbols.get(file.getInt(at + 12)).name())) {
-                    copy.putLong(sections.get(table.info()).offset() + file.getInt(at), MOVE_IMMEDIATE);
-                } else {
-                    copy.put(table.offset() + kept, file, at, RELOCATION_BYTES);
-                    kept += RELOCATION_BYTES;
-                }
-            }
-            copy.putInt(file.getInt(0x28) + index * SECTION_BYTES + 32, kept);
-        }
-        return copy.array();
     }
 
     private int position(Function function) {
