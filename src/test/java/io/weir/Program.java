@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** Runs Weir in a separate process, as an operator would. */
-final class Program implements AutoCloseable {
+public final class Program implements AutoCloseable {
 
     /** A generous timeout: even on a busy machine, only a hung process reaches it. */
     private static final int DEADLINE_SECONDS = 300;
@@ -24,14 +24,14 @@ final class Program implements AutoCloseable {
     }
 
     /** Starts the program, with an optional command before it, such as {@code nsenter}. */
-    static Program start(List<String> prefix, String... arguments) throws IOException {
+    public static Program start(List<String> prefix, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(prefix);
         command.addAll(BuiltProgram.words(arguments));
         return new Program(new ProcessBuilder(command).redirectErrorStream(true).start());
     }
 
     /** Waits for a text in the output. */
-    Program awaitOutput(String text) throws InterruptedException, TimeoutException {
+    public Program awaitOutput(String text) throws InterruptedException, TimeoutException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
         synchronized (output) {
             while (output.indexOf(text) < 0) {
@@ -45,7 +45,7 @@ final class Program implements AutoCloseable {
     }
 
     /** Waits until the program ends. */
-    int exitCode() throws InterruptedException, TimeoutException {
+    public int exitCode() throws InterruptedException, TimeoutException {
         if (!process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)) {
             throw new TimeoutException("still running, having said: " + output);
         }
@@ -57,12 +57,12 @@ final class Program implements AutoCloseable {
         return process.pid();
     }
 
-    String output() {
+    public String output() {
         return output.toString();
     }
 
     /** Sends a signal by its name, as in {@code HUP}. */
-    void signal(String name) throws IOException, InterruptedException {
+    public void signal(String name) throws IOException, InterruptedException {
         new ProcessBuilder("kill", "-" + name, String.valueOf(process.pid()))
                 .start()
                 .waitFor();

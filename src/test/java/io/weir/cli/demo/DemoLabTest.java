@@ -1,7 +1,8 @@
-package io.weir;
+package io.weir.cli.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
