@@ -179,7 +179,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <!-- Labs wait for half of their time, so four forks fill two processors. Resource names contain the process id. -->
+          <!-- Lab tests idle half the time, so four forks fill two CPUs. Resource names contain the process id. -->
           <forkCount>4</forkCount>
           <!-- A fixed order of classes and methods, in which the longest test, PackageTest, begins early. -->
           <runOrder>reversealphabetical</runOrder>

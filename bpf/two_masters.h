@@ -97,8 +97,8 @@ static __always_inline void note_announcement(const struct packet *packet, const
 		return;
 	}
 	/*
-	 * This host's own announcements arrive on its other interfaces in the same network. Another master with a MAC of
-	 * this host shares a virtual MAC address, and so gives the same answer.
+	 * Ignore this host's own announcements, which arrive on its other interfaces in the same network. If another
+	 * master uses one of this host's MACs, it is a shared virtual MAC, so both masters give the same answer.
 	 */
 	if (!is_local_mac(local_mac_key(ethernet->h_source, ANY_INTERFACE)))
 		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);

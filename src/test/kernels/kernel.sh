@@ -90,8 +90,8 @@ with_dependencies() {
         name == module { sub(/:/, "", $1); for (i = NF; i > 0; i--) print $i; exit }' "$2"
 }
 
-# Prints the file to boot: the kernel's ELF image, extracted into DIRECTORY, if qemu can boot that (PVH), and otherwise the kernel itself.
-# An emulated kernel needs several seconds to decompress itself.
+# Prints the file to boot. An emulated kernel needs several seconds to decompress itself, so this extracts its ELF image
+# into DIRECTORY. If qemu cannot boot that image (no PVH), it prints VMLINUZ.
 #   bootable_kernel VMLINUZ DIRECTORY
 bootable_kernel() {
     local sectors offset

@@ -10,8 +10,8 @@ import java.util.List;
 
 /**
  * Checks that {@code weir detach} leaves no program, map, pin, qdisc, sysctl or runtime file of a node that has
- * forwarded traffic. Each check ends a node, so it is the last test of a class that runs a node anyway. Create it before
- * the node's first start, then call {@link #stop} or {@link #kill}, and finally {@link #assertDetachLeavesNothing}.
+ * forwarded traffic. The check ends the node, so make it the last test of a class that already runs one. Create the
+ * check before the node's first start. Call {@link #stop} or {@link #kill}, then {@link #assertDetachLeavesNothing}.
  */
 final class DetachCheck {
 
@@ -38,7 +38,7 @@ final class DetachCheck {
         this.before = Traces.of(host);
     }
 
-    /** The EDN of a proxy with a loopback target. Weir changes a sysctl for such a target, which detach must restore. */
+    /** The EDN of a proxy with a loopback target. It makes Weir change a sysctl that detach must restore. */
     String loopbackProxy() {
         return """
                 {:name "local" :listen {:interfaces ["%s"] :address "%s" :port 82} :default-target "127.0.0.1:82"}

@@ -168,7 +168,7 @@ abstract class DirectReturnCases {
         }
     }
 
-    /** Undoes the small MTU of the bulk test, so that the load balancer has to learn it again in the next mode. */
+    /** Undoes the bulk test's small MTU, so that the load balancer must learn the path MTU again in the next mode. */
     @AfterParameterizedClassInvocation
     void restoreMtu() {
         office.router.run("ip link set far mtu 1500");

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests direct server return on one node. The second group gives the VIP to a server that must lack it in the first. */
+/**
+ * Tests direct server return on one node. The order matters: {@link DirectReturnChoiceCases} adds the VIP to a server
+ * that must not have it in {@link DirectReturnCases}.
+ */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
 class DirectReturnTest {

@@ -18,7 +18,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Checks that the clients of a two-arm site can use a VIP while it receives a SYN flood at the packet generator's full rate. */
+/** Checks that clients of a two-arm site can use a VIP during a SYN flood at the packet generator's full rate. */
 final class FloodedSite {
 
     static final Duration FLOOD = Duration.ofSeconds(10);

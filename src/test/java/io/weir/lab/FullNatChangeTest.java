@@ -167,7 +167,7 @@ class FullNatChangeTest {
             }
         }
 
-        /** The client is a host that no other test uses, so that only this connection can count a timeout. */
+        /** No other test uses this client host, so only this connection can raise its count of timeouts. */
         @Test
         @Order(3)
         void a_connection_is_reset_immediately_if_the_data_path_has_lost_its_flow() throws IOException {

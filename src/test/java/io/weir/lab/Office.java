@@ -98,8 +98,8 @@ final class Office implements AutoCloseable {
     }
 
     /**
-     * Prepares the shared node and the network for another XDP mode. Nothing of the earlier mode applies afterwards: the
-     * proxies are removed together with their health, and the neighbours are forgotten.
+     * Prepares the shared node and the network for another XDP mode. Removes the proxies with their health state, and
+     * flushes the neighbour entries, so that the previous mode cannot affect the next one.
      *
      * @param settings the node's settings that a reload cannot change
      */

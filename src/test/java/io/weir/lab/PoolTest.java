@@ -222,7 +222,7 @@ class PoolTest {
         assertThat(ask(8009)).isEqualTo(freed);
     }
 
-    /** Runs first, and leaves a short list, because every later change and start would process the long one again. */
+    /** Runs first and ends with a short deny list, so that later reloads and starts need not process the long one. */
     @Test
     @Order(0)
     void a_deny_list_of_100000_prefixes_blocks_a_client_and_is_read_again_on_reload() throws IOException {

@@ -129,7 +129,7 @@ class RestartTest {
         node.await(line -> line.contains(" ready: "));
     }
 
-    /** The two further proxies make Weir change sysctls that a detach must restore. */
+    /** The two extra proxies make Weir change sysctls that a detach must restore. */
     private static String config(String mode) {
         String targets = control.targets(20, 20, 20, 20, 10, 10);
         return control.config(targets, ":when-no-target :reject", CHECKS + " :xdp-mode :" + mode)

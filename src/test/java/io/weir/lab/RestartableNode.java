@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A node that several tests reload, kill and start again. It asks only the DNS server on its host's loopback address.
+ * A node that several tests reload, kill and start again. Its only DNS server is on its host's loopback address.
  * All its configurations must have {@link #settings}, because a reload cannot change those.
  */
 final class RestartableNode {

@@ -183,7 +183,7 @@ class RunningNodeTest {
             site.balancer()
                     .ip("addr del " + Site.VIP_V4 + "/32 dev front", "addr del " + Site.VIP_V6 + "/128 dev front");
 
-            // keepalived's last report describes keepalived, and not the data path.
+            // The roles file holds keepalived's last report. It is not part of the data path, so detach may keep it.
             detach.assertDetachLeavesNothing(RuntimeFile.ROLES);
 
             BadStartTest.refused(end("status", "--pin-path", pins), 3, "nothing is pinned under " + pins);

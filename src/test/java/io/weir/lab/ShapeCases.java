@@ -11,7 +11,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests small exchanges, fragments and bulk data in both families. A subclass chooses the site and lists the XDP modes. */
+/** Tests small exchanges, fragments and bulk data in both families. Subclasses choose the site and XDP modes. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ShapeCases {
 

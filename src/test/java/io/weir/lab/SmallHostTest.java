@@ -81,7 +81,7 @@ class SmallHostTest {
                 .isLessThanOrEqualTo(metrics.value("lb_heap_committed_bytes"));
     }
 
-    /** JUnit runs this last. It needs any node that it may stop. */
+    /** JUnit runs this last, so it can stop the node that the other tests share. */
     @Nested
     class RefusingKernel extends RefusingKernelCases {
         RefusingKernel() {

@@ -80,7 +80,7 @@ class TunnelRulesTest {
         assertThat(refused.errors()).anyMatch(line -> line.contains("no IPv6 address is known"));
     }
 
-    /** The IPv6 proxy needs a process, because Java lists the IPv6 addresses of the namespace of its process. */
+    /** The IPv6 proxy needs a separate process: Java lists the IPv6 addresses of the process's own namespace. */
     private Program.End backend(String proxy, String... options) {
         String[] words = Stream.concat(
                         Stream.of("backend", "-c", lab.file("weir.edn").toString(), proxy), Stream.of(options))

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs several groups of tests on one node of a two-arm {@link Site}. The first two need the offloads of the cables, which the others turn off. Each group has its own client ports. */
+/**
+ * Runs several groups of tests on one node of a two-arm {@link Site}. The first two groups need offloads on the links,
+ * and the later groups turn them off. Each group has its own client ports.
+ */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
 class TwoArmTest {

@@ -124,7 +124,7 @@ record Visit(Socket socket) implements AutoCloseable {
         }
     }
 
-    /** Fills a block with random bytes. Each number gets another part of the pool, which is cheaper than new bytes. */
+    /** Copies random bytes from the pool, at an offset that depends on the block number. Generating them is slower. */
     private static byte[] fill(byte[] block, int number) {
         System.arraycopy(POOL, (int) (number * 40_503L % (POOL.length - BLOCK)), block, 0, BLOCK);
         return block;

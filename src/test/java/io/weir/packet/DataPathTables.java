@@ -78,7 +78,7 @@ public final class DataPathTables implements AutoCloseable {
         buckets = count;
     }
 
-    /** Removes the totals of all flows, and leaves room for this many. Keys that no flow has fill the rest of the map. */
+    /** Removes the totals of all flows, and fills the map with unused keys until it has room for only this many. */
     void limitTotals(int flows) {
         BpfMap map = map(MapShape.TOTALS);
         DataPath.deleteAll(map);

@@ -26,7 +26,7 @@ final class CommandConnections {
 
     private final List<URLConnection> opened = new CopyOnWriteArrayList<>();
 
-    /** Takes charge of the connections that this thread, or a thread that it starts, opens from now on. */
+    /** Tracks the connections that this thread and its child threads open from now on. */
     void watchThisThread() {
         CURRENT.set(this);
     }

@@ -127,7 +127,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
 
     /**
      * Returns the keys of the map {@code local_macs}. Each interface accepts its own MAC address and those of the
-     * interfaces stacked on it. The index 0 has the addresses of all interfaces.
+     * interfaces stacked on it. Every address is also listed under interface index 0, which means any interface.
      */
     public Set<Long> localMacs() {
         Set<Long> localMacs = new LinkedHashSet<>();
