@@ -282,7 +282,7 @@ abstract class CrossFamilyCases {
         Listed ipv4 = open(Site.VIP_V4);
         Listed ipv6 = open(Site.VIP_V6);
         Program explain = office.weir.startCommand("explain", ipv6.client(), ipv6.listener());
-        List<String> connections = office.weir.ask("connections");
+        List<String> connections = office.weir.ask("connections", "--limit", "100000");
 
         for (Listed one : List.of(ipv4, ipv6)) {
             trace.await(line -> hasInOrder(line, one.client(), one.listener(), "=>", one.source(), one.target()));

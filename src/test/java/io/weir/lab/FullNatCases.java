@@ -142,7 +142,7 @@ abstract class FullNatCases {
     void the_connection_list_maps_a_translated_source_to_its_client() throws IOException {
         try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, BY_SPARE)) {
             String source = Office.SPARE.v4() + ":" + open.seen().client().getPort() + " ";
-            assertThat(office.weir.ask("connections"))
+            assertThat(office.weir.ask("connections", "--limit", "100000"))
                     .filteredOn(line -> (line + " ").contains(source) && line.contains("tcp"))
                     .singleElement()
                     .asString()
