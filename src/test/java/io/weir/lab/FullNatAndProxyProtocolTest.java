@@ -32,7 +32,7 @@ class FullNatAndProxyProtocolTest {
 
     @BeforeAll
     static void build() {
-        office = new Office(XdpMode.TC);
+        office = new Office(XdpMode.GENERIC);
         bare = office.lab.checkpoint();
     }
 
@@ -66,7 +66,7 @@ class FullNatAndProxyProtocolTest {
     @Nested
     @Order(1)
     @ParameterizedClass(name = "{0}")
-    @ValueSource(strings = {"TC", "NATIVE", "GENERIC"})
+    @ValueSource(strings = {"GENERIC", "NATIVE", "TC"})
     class Translation extends InEachMode {
 
         @Nested

@@ -104,7 +104,7 @@ class PoolTest {
     }
 
     @Test
-    @Order(3)
+    @Order(5)
     void round_robin_splits_ten_connections_evenly_between_two_targets() {
         serve(8001, 1, 2);
         assertThat(Stream.generate(() -> ask(8001)).limit(10).collect(Collectors.joining(" ")))
@@ -112,7 +112,7 @@ class PoolTest {
     }
 
     @Test
-    @Order(4)
+    @Order(6)
     void least_connections_sends_a_burst_to_the_target_whose_connections_have_ended() {
         serve(8002, 1, 2);
         Map<String, List<Conversation>> first = burst(8002, 200);
@@ -127,7 +127,7 @@ class PoolTest {
 
     @ParameterizedTest
     @ValueSource(ints = {8003, 8004, 8005})
-    @Order(1)
+    @Order(3)
     void retries_hide_a_dead_server_from_clients_even_if_there_are_no_health_checks(int port) {
         List<Backend> servers = serve(port, 1, 2, 3);
         assertThat(answers(port, 60)).containsOnly("web1", "web2", "web3");
@@ -143,7 +143,7 @@ class PoolTest {
     }
 
     @Test
-    @Order(8)
+    @Order(9)
     void without_failback_a_backup_server_keeps_serving_after_the_primary_recovers() throws IOException {
         assertThat(reason("db", 2)).isEqualTo("backup, standing by");
         try (SocketChannel waiting =
@@ -172,7 +172,7 @@ class PoolTest {
     }
 
     @Test
-    @Order(6)
+    @Order(1)
     void a_persistence_entry_keeps_a_client_on_its_server_until_the_entry_is_cleared() {
         List.of(8007, 8020, 8029).forEach(port -> serve(port, 1, 2));
         assertThat(ask(8007)).isEqualTo("web1");
@@ -197,7 +197,7 @@ class PoolTest {
     }
 
     @Test
-    @Order(5)
+    @Order(7)
     void full_targets_get_no_new_connections_while_they_are_at_their_connection_limit() throws IOException {
         serve(8009, 1, 2);
         List<Conversation> held = List.of(open(8009), open(8009), open(8009));
@@ -224,7 +224,7 @@ class PoolTest {
 
     /** Runs first and ends with a short deny list, so that later reloads and starts need not process the long one. */
     @Test
-    @Order(0)
+    @Order(2)
     void a_deny_list_of_100000_prefixes_blocks_a_client_and_is_read_again_on_reload() throws IOException {
         serve(8010, 1);
         InetAddress other = InetAddress.ofLiteral("192.0.2.11");
@@ -249,7 +249,7 @@ class PoolTest {
     }
 
     @Test
-    @Order(7)
+    @Order(8)
     void a_wildcard_listener_serves_host_addresses_and_skips_a_target_that_is_drained_by_ip() {
         serve(8011, 1, 3);
         assertThat(Crowd.ask(40, () -> Conversation.tcp(site.client(), "192.0.2.1", 8011)))
@@ -266,7 +266,7 @@ class PoolTest {
     }
 
     @Test
-    @Order(2)
+    @Order(4)
     void a_proxy_added_by_the_admin_api_works_but_may_not_refer_to_files_or_commands() throws IOException {
         serve(8012, 1, 2);
         String proxy = """

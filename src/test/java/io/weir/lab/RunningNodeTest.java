@@ -119,7 +119,7 @@ class RunningNodeTest {
         assertThat(drain.status()).as("%s", drain).isZero();
         assertThat(drain.errors()).singleElement().asString().startsWith("weir: warning: " + file + ":1: ");
 
-        Program.End mistyped = end("status", "-c", file + "x");
+        Program.End mistyped = weir.command("status", "-c", file + "x");
         assertThat(mistyped.status()).as("%s", mistyped).isEqualTo(2);
     }
 
@@ -207,7 +207,7 @@ class RunningNodeTest {
     }
 
     private static Program.End end(String... arguments) {
-        return weir.command(arguments);
+        return weir.start(List.of(), arguments).end();
     }
 
     private static String config(String settings) {

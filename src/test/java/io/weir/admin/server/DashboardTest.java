@@ -395,7 +395,7 @@ class DashboardTest {
                                 "try { document.body.innerHTML = '<i>'; return 'set' } catch (refused) { return refused.name }")
                         .asText())
                 .isEqualTo("TypeError");
-        browser.complaints(); // clears the browser error from the blocked innerHTML assignment
+        assertThat(browser.complaints()).as("the blocked assignment is logged").isNotEmpty();
     }
 
     @Test
