@@ -109,12 +109,12 @@ static __always_inline bool find_established_by_port(struct established *found, 
 
 	found->id = port_guess(settings, &key);
 	bucket = bucket_of(found->id);
-	if (!bucket)
+	if (unlikely(!bucket))
 		return false;
 	flow = &bucket->flows[packet->family == FAMILY_V6 ? pair_of(found->id) : way_of(found->id)];
 	found->word = flow_word(flow);
 	found->flow = flow = load_after(found->word, flow);
-	if (found->word >> 48 != FLOW_ESTABLISHED || !has_ports(flow, &key))
+	if (unlikely(found->word >> 48 != FLOW_ESTABLISHED || !has_ports(flow, &key)))
 		return false;
 	if (packet->family == FAMILY_V4)
 		return has_source(flow, &flow->vip, 1, &packet->key);
@@ -281,7 +281,7 @@ static __always_inline int forward_established(hook_context *context, const stru
 	if (unlikely(packet->tcp_flags & TCP_SYN_FIN_RST))
 		return classify_handshake(packet, direction);
 	if (direction == DIRECTION_REPLY && may_be_for_source(settings, &packet->key) &&
-	    find_established_by_port(&found, packet, settings))
+	    likely(find_established_by_port(&found, packet, settings)))
 		return forward_full_nat(context, packet, &found, direction, settings);
 	if (unlikely(!find_established(&found, packet, direction, settings)))
 		return classify_handshake(packet, direction);
