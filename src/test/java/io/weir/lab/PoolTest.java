@@ -222,7 +222,7 @@ class PoolTest {
         assertThat(ask(8009)).isEqualTo(freed);
     }
 
-    /** Runs first and ends with a short deny list, so that later reloads and starts need not process the long one. */
+    /** Runs right after the restart and ends with a short deny list, so that later reloads and starts need not process the long one. */
     @Test
     @Order(2)
     void a_deny_list_of_100000_prefixes_blocks_a_client_and_is_read_again_on_reload() throws IOException {
