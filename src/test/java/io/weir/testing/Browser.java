@@ -62,8 +62,7 @@ public final class Browser implements AutoCloseable {
                     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
                     "--disable-features=" + String.join(",", COSTLY_FEATURES),
                     "--disable-site-isolation-trials",
-                    "--single-process", // messages between Chromium's processes cost more than the pages
-                    "--no-zygote",
+                    "--renderer-process-limit=1", // all pages reuse one process
                     "--kiosk", // no tabs or toolbar to draw
                     "--no-first-run",
                     "--force-device-scale-factor=1",
