@@ -147,6 +147,7 @@ class KeepalivedLabTest {
      */
     private static void assertServes() throws IOException {
         lb.run("ip route replace 10.80.1.2/32 dev back1 mtu 1300");
+        weir.awaitFreshNextHops();
         site.client().run("sysctl -qw net.ipv4.ip_no_pmtu_disc=1");
         try (Conversation large = Conversation.udp(site.client(), VIP, 80);
                 Conversation local = Conversation.tcp(site.client(), VIP, 88)) {

@@ -203,13 +203,25 @@ class PathMtuTest {
     }
 
     private void narrow(Place place) {
-        narrow = links.get(1 + place.ordinal()).mtu(NARROW);
+        narrow = links.get(1 + place.ordinal());
+        setMtu(NARROW);
+    }
+
+    /**
+     * The data path caches the MTU towards each target. A veth passes GSO packets of any size, so with the old MTU a
+     * whole transfer could succeed without an ICMP error.
+     */
+    private void setMtu(int bytes) {
+        narrow.mtu(bytes);
+        if (narrow == links.get(1 + Place.SERVER_CABLE.ordinal())) {
+            weir.awaitFreshNextHops();
+        }
     }
 
     /** Restores the MTU and deletes the path MTUs that the hosts have learned. */
     @AfterEach
     void widen() {
-        narrow.mtu(1500);
+        setMtu(1500);
         List.of(client, server).forEach(Host::forgetPathMtus);
     }
 

@@ -76,10 +76,28 @@ final class Weir {
 
     /** Waits until no trace runs, that is, until the trace deadline in the settings map is 0. */
     void awaitNoTrace() {
-        Await.until(
-                "the trace has ended",
-                () -> host.run("bpftool map dump pinned " + pins + "/*/settings")
-                        .contains("\"trace_until\": 0"));
+        Await.until("the trace has ended", () -> setting("trace_until") == 0);
+    }
+
+    /**
+     * Waits until the data path has discarded its cached next hops, so that it uses the host's current MTUs and routes.
+     * The node may have handled the test's own change already, so this method makes one more change to wait for.
+     */
+    void awaitFreshNextHops() {
+        long before = setting("generation");
+        host.ip("route add blackhole 203.0.113.254", "route del blackhole 203.0.113.254");
+        Await.until("the cached next hops are discarded", () -> setting("generation") != before);
+    }
+
+    /** Reads a number from the data path's map "settings". */
+    private long setting(String name) {
+        try {
+            return JSON.readTree(host.run("bpftool map dump pinned " + pins + "/*/settings"))
+                    .findValue(name)
+                    .asLong();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
     }
 
     /** Writes the file and runs {@code weir reload}. */
