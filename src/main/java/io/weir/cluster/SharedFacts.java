@@ -56,7 +56,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     private volatile LocalChecks checks = LocalChecks.NONE;
     private volatile Supplier<Conditions> conditions = () -> Conditions.NONE;
     private volatile LongSupplier lostGossip = () -> 0;
-    private volatile boolean closed;
+    private long lostEvents;
     private List<ProxyStatus> seen = List.of();
 
     public SharedFacts(NodeId self, Cluster settings) {
@@ -132,25 +132,19 @@ public final class SharedFacts implements Outbox, AutoCloseable {
             }
         });
         peers.peers().forEach(peer -> runLocked(() -> exchange.up(peer, readClock())));
-        Thread.ofVirtual().name("weir-facts").start(() -> run(events, peers, node));
+        scheduler.loop("facts", () -> awaitAndTick(events, peers, node));
         return this;
     }
 
-    private void run(Subscription<MembershipEvent> events, Membership peers, Engine node) {
-        long lost = 0;
-        try (events) {
-            while (!closed) {
-                events.next(TICK).ifPresent(this::follow);
-                if (events.lost() > lost) {
-                    lost = events.lost();
-                    reconcile(peers);
-                }
-                configure(node.snapshot());
-                runLocked(() -> exchange.tick(readClock()));
-            }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
+    private void awaitAndTick(Subscription<MembershipEvent> events, Membership peers, Engine node)
+            throws InterruptedException {
+        events.next(TICK).ifPresent(this::follow);
+        if (events.lost() > lostEvents) {
+            lostEvents = events.lost();
+            reconcile(peers);
         }
+        configure(node.snapshot());
+        runLocked(() -> exchange.tick(readClock()));
     }
 
     private void follow(MembershipEvent event) {
@@ -272,7 +266,6 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     /** Stops exchanging target state with the peers. The engine keeps the state that it has already received. */
     @Override
     public void close() {
-        closed = true;
         scheduler.close();
         membership = Optional.empty();
         engine = _ -> {};

@@ -20,6 +20,7 @@ import io.weir.node.problems.VipOwnerRecord;
 import io.weir.node.vip.VipWatch;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** Registers a detector for each kind of problem that a node reports. */
 final class NodeOutages {
@@ -32,18 +33,18 @@ final class NodeOutages {
         MissingVips missing = new MissingVips(HeldVips::hasVrrpSocket, UnansweredAddresses::ask, held);
         BackupTraffic backup = new BackupTraffic(node.counts);
         PortShortage ports = new PortShortage(node.counts);
-        watch.add(Kind.VIP_MISSING, () -> missing.find(node.status(), vips.roles(), HostAddresses.read()))
+        Supplier<HostAddresses> host = watch.oncePerPoll(HostAddresses::read);
+        watch.add(Kind.VIP_MISSING, () -> missing.find(node.status(), vips.roles(), host.get()))
                 .add(
                         Kind.FORWARDING_OFF,
-                        () -> node.forwarding.find(node.status(), Forwarding.ofThisHost(), HostAddresses.read()))
+                        () -> node.forwarding.find(node.status(), Forwarding.ofThisHost(), host.get()))
                 .add(
                         Kind.NO_TARGET,
                         () -> EmptyGroups.find(
                                 node.status(), node.engine.state().checks().localFaults()))
                 .add(
                         Kind.TRAFFIC_ON_BACKUP,
-                        () -> backup.find(
-                                node.status(), vips.roles(), HostAddresses.read(), System.currentTimeMillis()))
+                        () -> backup.find(node.status(), vips.roles(), host.get(), System.currentTimeMillis()))
                 .addSingle(
                         Kind.PROGRAM_REFUSED,
                         () -> node.dataplane.delayedBindingRefusal().flatMap(why -> sniRefusal(node.status(), why)))

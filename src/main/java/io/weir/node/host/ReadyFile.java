@@ -1,9 +1,9 @@
 package io.weir.node.host;
 
 import io.weir.dataplane.host.PinDirectory;
+import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
 import io.weir.linux.files.LineFile;
-import io.weir.model.Interrupts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +38,7 @@ public final class ReadyFile implements AutoCloseable {
     private final Supplier<Snapshot> snapshots;
     private final Supplier<Optional<String>> outOfSync;
     private final Supplier<Optional<String>> otherObstacle;
-    private final Thread thread;
+    private final Scheduler scheduler = new Scheduler();
     private boolean wasInSync;
     private boolean failing;
     private String written;
@@ -60,7 +60,7 @@ public final class ReadyFile implements AutoCloseable {
         this.written = file.text().strip();
         this.wasInSync = written.equals(READY);
         update();
-        this.thread = Thread.ofVirtual().name("weir-ready").start(() -> Interrupts.await(this::run));
+        scheduler.loop("ready", this::sleepAndUpdate);
     }
 
     /** Whether the ready file says "ready", which implies that the first sync with the peers has finished. */
@@ -79,15 +79,9 @@ public final class ReadyFile implements AutoCloseable {
         }
     }
 
-    private void run() throws InterruptedException {
-        while (true) {
-            Thread.sleep(wasInSync ? POLL_INTERVAL : SYNC_POLL_INTERVAL);
-            updateOrKeep();
-        }
-    }
-
-    /** Updates the file. After a failure the file keeps its content, and the failure is logged once. */
-    private void updateOrKeep() {
+    /** After a failure the file keeps its content, and the failure is logged once. */
+    private void sleepAndUpdate() throws InterruptedException {
+        Thread.sleep(wasInSync ? POLL_INTERVAL : SYNC_POLL_INTERVAL);
         try {
             update();
             failing = false;
@@ -139,7 +133,6 @@ public final class ReadyFile implements AutoCloseable {
     /** Stops updating the file, but does not remove it. */
     @Override
     public void close() {
-        thread.interrupt();
-        Interrupts.await(thread::join);
+        scheduler.close();
     }
 }

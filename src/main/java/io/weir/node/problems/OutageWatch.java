@@ -8,6 +8,7 @@ import io.weir.model.Outage.Ongoing;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,7 @@ public final class OutageWatch implements AutoCloseable {
     private final LongSupplier clock;
     private final LogPause failures;
     private final Map<Kind, Source> sources = new EnumMap<>(Kind.class);
+    private final List<Map<?, ?>> resultsOfPoll = new ArrayList<>();
     private final Scheduler scheduler = new Scheduler();
     private volatile List<Seen> ongoing = List.of();
     private Consumer<List<Outage>> listener = _ -> {};
@@ -60,6 +62,13 @@ public final class OutageWatch implements AutoCloseable {
                         .toList());
     }
 
+    /** Returns a supplier for detectors that calls {@code reader} at most once per poll, unless that call fails. */
+    public synchronized <T> Supplier<T> oncePerPoll(Supplier<T> reader) {
+        Map<Supplier<T>, T> result = new HashMap<>();
+        resultsOfPoll.add(result);
+        return () -> result.computeIfAbsent(reader, Supplier::get);
+    }
+
     public synchronized void afterPoll(Consumer<List<Outage>> consumer) {
         listener = consumer;
     }
@@ -88,6 +97,7 @@ public final class OutageWatch implements AutoCloseable {
             }
             source.seen().values().stream().filter(Seen::hasBegun).forEach(present::add);
         });
+        resultsOfPoll.forEach(Map::clear);
         ongoing = List.copyOf(present);
         listener.accept(ongoing.stream().map(Seen::outage).toList());
     }

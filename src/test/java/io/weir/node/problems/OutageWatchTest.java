@@ -10,8 +10,10 @@ import io.weir.model.Outage;
 import io.weir.model.Outage.Kind;
 import io.weir.model.Outage.Ongoing;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
@@ -54,6 +56,21 @@ class OutageWatchTest {
                 .containsExactly(
                         "[WARN] outage vip_missing: 192.0.2.77 is gone",
                         "[INFO] outage vip_missing 192.0.2.77 is over after 5 s");
+    }
+
+    @Test
+    void detectors_share_one_reading_in_a_poll_and_get_a_new_one_in_the_next() {
+        AtomicInteger readings = new AtomicInteger();
+        Supplier<Integer> shared = watch.oncePerPoll(readings::incrementAndGet);
+        List<Integer> seen = new ArrayList<>();
+        source = () -> {
+            seen.add(shared.get());
+            return List.of();
+        };
+        watch.add(Kind.FORWARDING_OFF, source);
+        at(0);
+        at(1);
+        assertThat(seen).containsExactly(1, 1, 2, 2);
     }
 
     @Test
