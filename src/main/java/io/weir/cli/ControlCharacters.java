@@ -14,8 +14,8 @@ public final class ControlCharacters {
     private ControlCharacters() {}
 
     public static String replaceAll(String text) {
-        for (int i = 0; i < text.length(); i++) { // scan before using the slow regex: tables can have millions of cells
-            if (Character.isISOControl(text.charAt(i))) {
+        for (char next : text.toCharArray()) { // scan before using the slow regex: tables can have millions of cells
+            if (Character.isISOControl(next)) {
                 return CONTROL.matcher(text).replaceAll(REPLACEMENT);
             }
         }
@@ -33,8 +33,9 @@ public final class ControlCharacters {
     public static String escape(String text) {
         StringBuilder escaped = new StringBuilder();
         int copied = 0;
-        for (int i = 0; i < text.length(); i++) {
-            char next = text.charAt(i);
+        char[] characters = text.toCharArray(); // several times as fast as charAt without the C2 JIT
+        for (int i = 0; i < characters.length; i++) {
+            char next = characters[i];
             if (Character.isISOControl(next) && next != '\n' && next != '\t') {
                 escaped.append(text, copied, i)
                         .append("\\u")

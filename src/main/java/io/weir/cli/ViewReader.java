@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.weir.admin.views.ViewJson;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,10 +27,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ViewReader {
 
-    /** @param key the JSON field name; empty if the component is a record annotated with {@link JsonUnwrapped} */
-    private record Component(String key, Type type) {}
+    /** Converts a JSON value. It is chosen once per type, because reflection for each value would be slow. */
+    private interface Reader {
+        @Nullable
+        Object read(JsonNode json);
+    }
 
-    private record RecordType(Constructor<?> constructor, List<Component> components) {}
+    /** @param components reads each component from the record's JSON object */
+    private record RecordType(Constructor<?> constructor, List<Reader> components) {}
 
     private static final Map<Class<?>, RecordType> RECORDS = new ConcurrentHashMap<>();
 
@@ -38,8 +44,7 @@ public final class ViewReader {
         RecordType type = RECORDS.computeIfAbsent(view, ViewReader::inspect);
         Object[] values = new Object[type.components().size()];
         for (int i = 0; i < values.length; i++) {
-            Component component = type.components().get(i);
-            values[i] = value(component.key().isEmpty() ? object : object.path(component.key()), component.type());
+            values[i] = type.components().get(i).read(object);
         }
         try {
             return view.cast(type.constructor().newInstance(values));
@@ -63,12 +68,13 @@ public final class ViewReader {
 
     private static RecordType inspect(Class<?> view) {
         PropertyNamingStrategies.KebabCaseStrategy kebab = new PropertyNamingStrategies.KebabCaseStrategy();
-        List<Component> components = new ArrayList<>();
+        List<Reader> components = new ArrayList<>();
         List<Class<?>> classes = new ArrayList<>();
         for (RecordComponent component : view.getRecordComponents()) {
             boolean unwrapped = component.getAccessor().isAnnotationPresent(JsonUnwrapped.class);
-            components.add(
-                    new Component(unwrapped ? "" : kebab.translate(component.getName()), component.getGenericType()));
+            String key = kebab.translate(component.getName()).intern(); // Jackson interns field names too
+            Reader value = reader(component.getGenericType());
+            components.add(unwrapped ? value : object -> value.read(object.path(key)));
             classes.add(component.getType());
         }
         try {
@@ -80,45 +86,42 @@ public final class ViewReader {
         }
     }
 
-    private static @Nullable Object value(JsonNode json, Type type) {
+    private static Reader reader(Type type) {
         if (type instanceof ParameterizedType generic) {
-            return container(json, generic);
+            return containerReader(generic);
         }
-        Class<?> plain = (Class<?>) type;
+        Class<?> plain = type instanceof Class<?> known ? known : JsonNode.class;
         if (plain.isRecord()) {
-            return read(json, plain.asSubclass(Record.class));
+            return json -> read(json, plain.asSubclass(Record.class));
         }
         if (plain.isEnum()) {
-            String name = json.asText().toUpperCase(Locale.ROOT).replace('-', '_');
-            return Arrays.stream(plain.getEnumConstants())
-                    .filter(constant -> ((Enum<?>) constant).name().equals(name))
-                    .findFirst()
-                    .orElse(null);
+            Map<String, Object> constants = Arrays.stream(plain.getEnumConstants())
+                    .collect(Collectors.toMap(constant -> ViewJson.kebab((Enum<?>) constant), constant -> constant));
+            return json -> constants.get(json.asText().toLowerCase(Locale.ROOT).replace('_', '-'));
         }
         return switch (plain.getName()) {
-            case "java.lang.String" -> json.asText("");
-            case "boolean", "java.lang.Boolean" -> json.asBoolean();
-            case "int", "java.lang.Integer" -> json.asInt();
-            case "long", "java.lang.Long" -> json.asLong();
-            case "double", "java.lang.Double" -> json.asDouble();
-            default -> json;
+            case "java.lang.String" -> json -> json.asText("");
+            case "boolean", "java.lang.Boolean" -> JsonNode::asBoolean;
+            case "int", "java.lang.Integer" -> JsonNode::asInt;
+            case "long", "java.lang.Long" -> JsonNode::asLong;
+            case "double", "java.lang.Double" -> JsonNode::asDouble;
+            default -> json -> json;
         };
     }
 
-    private static Object container(JsonNode json, ParameterizedType type) {
-        Type[] arguments = type.getActualTypeArguments();
+    private static Reader containerReader(ParameterizedType type) {
+        Reader element = reader(List.of(type.getActualTypeArguments()).getLast());
         if (type.getRawType().equals(Optional.class)) {
-            return json.isNull() || json.isMissingNode()
-                    ? Optional.empty()
-                    : Optional.ofNullable(value(json, arguments[0]));
+            return json ->
+                    json.isNull() || json.isMissingNode() ? Optional.empty() : Optional.ofNullable(element.read(json));
         }
         if (type.getRawType().equals(Map.class)) {
-            Map<String, Object> map = new LinkedHashMap<>();
-            json.forEachEntry((key, element) -> map.put(key, value(element, arguments[1])));
-            return map;
+            return json -> {
+                Map<String, Object> map = new LinkedHashMap<>();
+                json.forEachEntry((key, value) -> map.put(key, element.read(value)));
+                return map;
+            };
         }
-        List<Object> list = new ArrayList<>();
-        json.forEach(element -> list.add(value(element, arguments[0])));
-        return list;
+        return json -> json.valueStream().map(element::read).collect(Collectors.toCollection(ArrayList::new));
     }
 }

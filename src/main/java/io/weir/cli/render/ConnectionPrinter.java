@@ -7,6 +7,7 @@ import io.weir.cli.ControlCharacters;
 import io.weir.cli.ViewReader;
 import java.io.PrintWriter;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -18,7 +19,7 @@ import java.util.stream.Collectors;
  */
 public final class ConnectionPrinter {
 
-    private static final String GAP = "  ";
+    private static final int GAP = 2;
 
     private final PrintWriter out;
     private final boolean json;
@@ -43,7 +44,7 @@ public final class ConnectionPrinter {
                             false,
                             row -> row.helloRead() ? row.sniRoute().orElse("-") : "")
                     .onlyIf(ConnectionView::helloRead));
-    private List<Column> shown = List.of();
+    private Column[] shown = {};
     private long printed;
 
     private static final class Column {
@@ -117,34 +118,36 @@ public final class ConnectionPrinter {
     private String table(List<ConnectionView> rows) {
         columns.forEach(column -> column.visible |= rows.stream().anyMatch(column.neededBy));
         vip.visible = !proxy.visible; // proxy names are unknown when reading BPF maps directly; show the VIP instead
-        List<Column> wanted = columns.stream().filter(column -> column.visible).toList();
-        List<List<String>> lines = new ArrayList<>();
-        if (!wanted.equals(shown)) {
+        Column[] wanted = columns.stream().filter(column -> column.visible).toArray(Column[]::new);
+        List<String[]> lines = new ArrayList<>();
+        if (!Arrays.equals(wanted, shown)) {
             shown = wanted;
-            lines.add(shown.stream().map(column -> column.heading).toList());
+            lines.add(Arrays.stream(shown).map(column -> column.heading).toArray(String[]::new));
         }
         for (ConnectionView row : rows) {
-            List<String> cells = new ArrayList<>(shown.size());
-            for (Column column : shown) {
-                String cell = column.cell.apply(row);
-                column.width = Math.max(column.width, cell.length());
-                cells.add(cell);
+            String[] cells = new String[shown.length];
+            for (int i = 0; i < cells.length; i++) {
+                cells[i] = shown[i].cell.apply(row);
+                shown[i].width = Math.max(shown[i].width, cells[i].length());
             }
             lines.add(cells);
         }
-        return lines.stream().map(cells -> line(cells) + "\n").collect(Collectors.joining());
+        char[] blank = " "
+                .repeat(Arrays.stream(shown)
+                        .mapToInt(column -> column.width + GAP)
+                        .sum())
+                .toCharArray();
+        return lines.stream()
+                .map(cells -> line(cells, blank.clone()))
+                .collect(Collectors.joining("\n", "", lines.isEmpty() ? "" : "\n"));
     }
 
-    private String line(List<String> cells) {
-        StringBuilder line = new StringBuilder();
-        for (int i = 0; i < cells.size(); i++) {
-            Column column = shown.get(i);
-            int space = column.width - cells.get(i).length();
-            line.repeat(' ', column.numeric ? space : 0)
-                    .append(cells.get(i))
-                    .repeat(' ', column.numeric ? 0 : space)
-                    .append(GAP);
+    /** Copies the cells into a line of spaces. That is much faster than padding each cell. */
+    private String line(String[] cells, char[] line) {
+        for (int i = 0, start = 0; i < cells.length; start += shown[i++].width + GAP) {
+            int length = cells[i].length();
+            cells[i].getChars(0, length, line, shown[i].numeric ? start + shown[i].width - length : start);
         }
-        return ControlCharacters.replaceAll(line.toString().stripTrailing());
+        return ControlCharacters.replaceAll(new String(line).stripTrailing());
     }
 }
