@@ -50,7 +50,6 @@ final class ChangesWriter {
     // These lambdas are created once, because allocating them per flow would cost more than writing the flow.
     private final Consumer<Listener> writeListener = this::write;
     private final Consumer<Endpoint> writeTarget = this::write;
-    private final Consumer<Flow.Splice> writeSplice = this::write;
 
     private int flows;
     private byte version = FlowFrameWriter.VERSION;
@@ -101,7 +100,10 @@ final class ChangesWriter {
                 .putShort((short) flow.client().port())
                 .putInt(millis(flow.age()))
                 .putInt(millis(flow.idle()));
-        flow.splice().ifPresent(writeSplice);
+        if (flow.splice().isPresent()) {
+            Flow.Splice splice = flow.splice().get();
+            flowBytes.putInt(splice.offset()).put((byte) splice.scales());
+        }
         if (flow.source().isPresent()) {
             Flow.Peer source = flow.source().get().peer();
             write(flowBytes, source.address()).putShort((short) source.port());
@@ -167,10 +169,6 @@ final class ChangesWriter {
 
     private static int directBits(FlowRecord flow) {
         return flow.directReturn().isEmpty() ? 0 : flow.directReturn().get().isTunnel() ? DIRECT | TUNNEL : DIRECT;
-    }
-
-    private void write(Flow.Splice splice) {
-        flowBytes.putInt(splice.offset()).put((byte) splice.scales());
     }
 
     private static ByteBuffer write(ByteBuffer to, IpAddress address) {

@@ -2,7 +2,6 @@ package io.weir.flow;
 
 import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
-import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import java.util.Arrays;
 
@@ -33,7 +32,10 @@ final class FlowFingerprint {
                 | ((long) flow.client().address().family().ordinal() << 32)
                 | ((long) flow.client().port() << 16)
                 | flow.vip().port();
-        long identity = add(add(mix(secret + small), flow.client()), flow.vip()) & ~REST;
+        long identity = add(
+                        add(mix(secret + small), flow.client().address()),
+                        flow.vip().address())
+                & ~REST;
         Endpoint target = flow.target();
         long destination =
                 mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + mode(flow)) & REST & ~1;
@@ -105,10 +107,6 @@ final class FlowFingerprint {
         long mixed = (word ^ (word >>> 30)) * 0xbf58476d1ce4e5b9L;
         mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;
         return mixed ^ (mixed >>> 31);
-    }
-
-    private static long add(long sum, Flow.Peer peer) {
-        return add(sum, peer.address());
     }
 
     private static long add(long sum, IpAddress address) {

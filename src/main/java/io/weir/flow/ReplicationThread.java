@@ -41,7 +41,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     private final FlowExchange exchange;
     private final BlockingQueue<LongConsumer> events = new ArrayBlockingQueue<>(EVENTS);
-    private final BlockingQueue<Arrival> frames = new ArrayBlockingQueue<>(FRAMES);
+    private final BlockingQueue<LongConsumer> frames = new ArrayBlockingQueue<>(FRAMES);
     private final Queue<LongConsumer> commands = new ConcurrentLinkedQueue<>();
     private final List<LongConsumer> batch = new ArrayList<>();
     private final Thread thread;
@@ -53,8 +53,6 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
     private volatile Set<NodeId> incomplete = Set.of();
     private long published;
     private final LogPause warnings = new LogPause(Duration.ofSeconds(10), System::nanoTime);
-
-    private record Arrival(NodeId peer, byte[] frame) {}
 
     private ReplicationThread(NodeId self, OwnFlows own, Shadows shadows, Duration digests) {
         long now = System.nanoTime();
@@ -168,7 +166,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     @Override
     public void frame(NodeId peer, byte[] frame) {
-        Arrival arrival = new Arrival(peer, frame);
+        LongConsumer arrival = now -> exchange.frame(peer, frame, now);
         try {
             while (!closed && !frames.offer(arrival, 100, TimeUnit.MILLISECONDS)) {
                 wake();
@@ -211,9 +209,9 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
             exchange.lost(System.nanoTime());
         }
         for (int i = 0; i < FRAMES_PER_ITERATION; i++) {
-            Arrival arrival = frames.poll();
+            LongConsumer arrival = frames.poll();
             if (arrival != null) {
-                exchange.frame(arrival.peer(), arrival.frame(), System.nanoTime());
+                arrival.accept(System.nanoTime());
             }
         }
         long now = System.nanoTime();

@@ -56,13 +56,22 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
      * @param struct the offset of the struct in the array
      */
     public long get(byte[] bytes, int struct, int index) {
-        int step = bigEndian ? 1 : -1; // native byte order is always little-endian here
-        int at = struct + place(index) + (bigEndian ? 0 : width - 1);
-        long value = 0;
-        for (int left = width; left > 0; left--, at += step) {
-            value = value << Byte.SIZE | bytes[at] & 0xffL;
-        }
-        return value;
+        int at = struct + place(index);
+        // Native byte order is always little-endian here.
+        return switch (width) {
+            case 1 -> bytes[at] & 0xffL;
+            case 2 -> ordered(bytes[at] & 0xff | (bytes[at + 1] & 0xff) << 8);
+            case 4 -> ordered(word(bytes, at));
+            case 8 -> ordered(word(bytes, at) | word(bytes, at + 4) << 32);
+            default -> throw new IllegalStateException(name + " is not a number");
+        };
+    }
+
+    private static long word(byte[] bytes, int at) {
+        return bytes[at] & 0xff
+                | (bytes[at + 1] & 0xff) << 8
+                | (bytes[at + 2] & 0xff) << 16
+                | (bytes[at + 3] & 0xffL) << 24;
     }
 
     /** Writes this field to a byte array. Weir runs without the C2 JIT, so arrays are faster than memory segments. */
@@ -71,10 +80,8 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     public void set(byte[] struct, int index, long value) {
-        int step = bigEndian ? -1 : 1;
-        int at = place(index) + (bigEndian ? width - 1 : 0);
-        long rest = value;
-        for (int left = width; left > 0; left--, at += step, rest >>>= Byte.SIZE) {
+        long rest = ordered(value);
+        for (int at = place(index), end = at + width; at < end; at++, rest >>>= Byte.SIZE) {
             struct[at] = (byte) rest;
         }
     }

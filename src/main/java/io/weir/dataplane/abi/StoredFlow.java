@@ -50,13 +50,13 @@ public final class StoredFlow {
     }
 
     /**
-     * Visits the records of a bucket.
+     * Visits the records of a bucket, which is given as a key and value of the flow table.
      *
      * @param visitor returns false to stop
      * @return false if the visitor stopped
      */
-    public boolean each(int bucketIndex, MemorySegment bucket, Predicate<StoredFlow> visitor) {
-        load(bucketIndex, bucket);
+    public boolean each(MemorySegment key, MemorySegment bucket, Predicate<StoredFlow> visitor) {
+        load(key.get(ValueLayout.JAVA_INT, 0), bucket);
         while (next()) {
             if (!visitor.test(this)) {
                 return false;

@@ -18,7 +18,6 @@ import io.weir.model.Protocol;
 import io.weir.stats.Cursor;
 import io.weir.stats.TrackedFlows.TrackedFlow;
 import java.lang.foreign.Arena;
-import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -72,13 +71,9 @@ public final class FlowTable {
      */
     public static void walkRecords(BpfMap table, Predicate<StoredFlow> visitor) {
         StoredFlow record = new StoredFlow();
-        boolean[] more = {true};
         try (MapSlices slices = slices(table)) {
-            while (more[0] && slices.hasNext()) {
-                slices.next((key, bucket) -> {
-                    more[0] = record.each(key.get(ValueLayout.JAVA_INT, 0), bucket, visitor);
-                    return more[0];
-                });
+            while (slices.hasNext()) {
+                slices.next((key, bucket) -> record.each(key, bucket, visitor));
             }
         }
     }

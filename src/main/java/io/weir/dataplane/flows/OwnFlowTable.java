@@ -17,7 +17,6 @@ import io.weir.model.Protocol;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.ValueLayout;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,6 +25,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 
 /** Reads this node's flows for replication to peers. Not thread-safe. */
 public final class OwnFlowTable implements OwnFlows {
@@ -126,18 +126,16 @@ public final class OwnFlowTable implements OwnFlows {
                 }
                 long now = now();
                 IntFunction<IpAddress> sources = SourceTable.reader(maps);
-                slices.next((key, bucket) -> {
-                    stored.load(key.get(ValueLayout.JAVA_INT, 0), bucket);
-                    while (stored.next()) {
-                        if (isSentToPeers(stored)) {
-                            FlowRecord flow = codec.flow(stored, now, sources);
-                            if (flow.isReplicated()) {
-                                consumer.accept(flow);
-                            }
+                Predicate<StoredFlow> visitor = record -> {
+                    if (isSentToPeers(record)) {
+                        FlowRecord flow = codec.flow(record, now, sources);
+                        if (flow.isReplicated()) {
+                            consumer.accept(flow);
                         }
                     }
                     return true;
-                });
+                };
+                slices.next((key, bucket) -> stored.each(key, bucket, visitor));
                 return slices.hasNext();
             });
         }
