@@ -64,7 +64,6 @@ public final class Bench {
         Failover failover = new Failover(FailoverOptions.of(options));
         List<Part> parts = List.of(
                 new Packets(),
-                new PeerFlows(),
                 new Forwarding(),
                 new Http(),
                 new FullNat(),
@@ -79,12 +78,10 @@ public final class Bench {
                 new Imports(),
                 new Probes(),
                 new Api(),
-                new Scrape(),
                 new ManyTargets(),
                 new Memory(),
                 new Sync(),
                 new ManyConnections(),
-                new ClusterNodes(),
                 failover,
                 new Bgp(),
                 new Cards());

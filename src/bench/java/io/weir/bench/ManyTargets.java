@@ -50,8 +50,8 @@ final class ManyTargets implements Part {
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         Path files = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-targets");
         try (Site site = new Site()) {
-            Site.Lane lane = Scrape.lane(site, name());
-            try (BackgroundProcess _ = Scrape.nginx(site, files)) {
+            Site.Lane lane = CheckedTargets.lane(site, name());
+            try (BackgroundProcess _ = CheckedTargets.nginx(site, files)) {
                 measure(site, lane, FEW, effort, rows);
                 MANY.forEach(targets -> measure(site, lane, targets, effort, rows));
             }

@@ -56,8 +56,8 @@ final class Memory implements Part {
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         Path files = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-memory");
         try (Site site = new Site()) {
-            Site.Lane lane = Scrape.lane(site, "memory");
-            try (BackgroundProcess _ = Scrape.nginx(site, files);
+            Site.Lane lane = CheckedTargets.lane(site, "memory");
+            try (BackgroundProcess _ = CheckedTargets.nginx(site, files);
                     WeirProcess weir = new WeirProcess(
                             site.path(lane.role()),
                             lane.role(),

@@ -134,12 +134,7 @@ final class Packets implements Part {
         return List.of(byClient(Frame.toVip(net, Frame.SYN, 1, 0)));
     }
 
-    /** A segment of an established connection. */
-    static List<Driver.Step> segmentAlone(Addresses net) {
-        return List.of(byClient(Frame.toVip(net, Frame.ACK, 1, 1)));
-    }
-
-    static List<Driver.Step> handshake(Addresses net) {
+    private static List<Driver.Step> handshake(Addresses net) {
         return List.of(
                 byClient(Frame.toVip(net, Frame.SYN, 1, 0)),
                 new Driver.Step(

@@ -58,9 +58,6 @@ final class WeirTables implements AutoCloseable {
     /** A target group's offset in the map {@code slots}, divided by this number, is its offset in {@code members}. */
     private static final int SLOTS_A_MEMBER = 16;
 
-    /** The name of the single proxy in these tables. */
-    static final String PROXY = "web";
-
     static final int TCP = 6;
     static final int UDP = 17;
     private static final int DAY_SECONDS = 86_400;
@@ -138,11 +135,6 @@ final class WeirTables implements AutoCloseable {
         orders.add(own);
         return new OwnFlowTable(
                 objects::map, new Jiffies(wire.hz()), new ProxyNames(() -> proxies), new Counters(objects::map), own);
-    }
-
-    /** Returns a view of the flows replicated from peers, for a configuration with a single proxy. */
-    ShadowTable shadows() {
-        return shadows(Map.of(0, PROXY));
     }
 
     /** Returns a view of the flows replicated from peers. {@code proxies} maps each proxy's number to its name. */
@@ -235,7 +227,7 @@ final class WeirTables implements AutoCloseable {
     }
 
     /** Returns the nonzero packet counters, keyed by the reason why the packets were forwarded, passed or dropped. */
-    Map<Reason, Long> reasons() {
+    private Map<Reason, Long> reasons() {
         Map<Reason, Long> counts = new EnumMap<>(Reason.class);
         BpfMap verdicts = map(MapShape.VERDICTS);
         MemorySegment key = arena.allocate(JAVA_INT);

@@ -131,11 +131,6 @@ public final class Fabric implements AutoCloseable {
         Thread.ofVirtual().start(node::close);
     }
 
-    /** Returns the bytes sent between all nodes, adding {@code headers} bytes for each TCP segment. */
-    public long bytesWith(int headers) {
-        return wires.bytes() + headers * wires.segments();
-    }
-
     /** Silently blocks the traffic between two nodes in both directions. */
     void cut(int one, int other) {
         wires.cut(net + one, net + other);

@@ -24,8 +24,6 @@ public final class Wires implements AutoCloseable {
     private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
     private final Set<String> cuts = new HashSet<>();
     private final Map<String, String> redirections = new ConcurrentHashMap<>();
-    private final LongAdder bytes = new LongAdder();
-    private final LongAdder segments = new LongAdder();
     private final LongAdder connections = new LongAdder();
 
     /** Forwards connections from one address to another. */
@@ -70,8 +68,6 @@ public final class Wires implements AutoCloseable {
             for (int read = in.read(bytes); read >= 0; read = in.read(bytes)) {
                 waitForWire(one, other);
                 out.write(bytes, 0, read);
-                this.bytes.add(read);
-                segments.increment();
             }
             waitForWire(one, other);
             to.shutdownOutput();
@@ -94,15 +90,6 @@ public final class Wires implements AutoCloseable {
 
     public long connections() {
         return connections.sum();
-    }
-
-    public long bytes() {
-        return bytes.sum();
-    }
-
-    /** Estimates the number of TCP segments by counting socket reads, which is accurate at low traffic. */
-    public long segments() {
-        return segments.sum();
     }
 
     public synchronized void cut(String from, String to) {

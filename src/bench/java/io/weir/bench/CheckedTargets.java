@@ -1,0 +1,42 @@
+package io.weir.bench;
+
+import io.weir.testing.BackgroundProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Sets up the network and the server for a node that checks many targets. */
+final class CheckedTargets {
+
+    private static final String NGINX = """
+            daemon off;
+            user root;
+            pid %1$s/nginx.pid;
+            error_log %1$s/nginx.error crit;
+            events { worker_connections 4096; }
+            http {
+              access_log off;
+              server { listen 8080 backlog=4096; location / { return 200 name; } }
+            }
+            """;
+
+    private CheckedTargets() {}
+
+    /** Creates a load balancer namespace with a route to 10.3.0.0/16, where the targets of {@link Api#proxies} are. */
+    static Site.Lane lane(Site site, String name) {
+        Site.Lane lane = site.lane(name);
+        site.offloads(lane, false);
+        site.in(lane.role(), "ip link set lo up; ip route add 10.3.0.0/16 via " + lane.backend());
+        site.in(Site.BACKEND, "ip link set lo up; ip route add local 10.3.0.0/16 dev lo");
+        return lane;
+    }
+
+    /** Starts one nginx in the backend's namespace, which answers for all target addresses. */
+    static BackgroundProcess nginx(Site site, Path files) throws IOException {
+        Path file = files.resolve("nginx.conf");
+        Files.writeString(file, NGINX.formatted(files));
+        return BackgroundProcess.start(
+                site.path(Site.BACKEND), List.of("nginx", "-p", files.toString(), "-c", file.toString()));
+    }
+}
