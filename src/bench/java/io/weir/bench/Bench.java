@@ -3,10 +3,10 @@ package io.weir.bench;
 import io.weir.testing.Leftovers;
 import io.weir.testing.Run;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.Collectors;
 
 /** {@code ./weir bench [--long] [-v] [PART…] [OPTION…]}: measures, prints a table, writes JSON under target/bench. */
@@ -14,6 +14,9 @@ public final class Bench {
 
     /** The prefix of the names of all resources that the benchmarks create. */
     static final String NAME = "weirbench";
+
+    private static final List<ControlBenchmark> CONTROL =
+            List.of(new Starts(), new JavaApi(), new ManyTargets(), new ManyConnections());
 
     private Bench() {}
 
@@ -24,41 +27,64 @@ public final class Bench {
     public static void main(String[] arguments) throws IOException, InterruptedException {
         try {
             Options options = new Options(arguments);
-            Optional<Path> other = options.directory("--against");
-            if (other.isPresent()) {
-                Path own = Path.of(System.getProperty("weir.root", ".")).toAbsolutePath();
-                Comparison.requireCheckout(other.get());
-                if (options.flag(DataPaths.NAME)) {
-                    System.exit(runAlone(new DataPaths(own, other.get().toAbsolutePath()), options) ? 0 : 1);
-                }
-                int rounds = options.number("--rounds", 3);
-                System.exit(Comparison.run(own, other.get().toAbsolutePath(), rounds, options.rest()));
-            }
-            for (String word : List.of("--rounds", DataPaths.NAME)) {
-                if (options.flag(word)) {
-                    throw new Options.Usage(word + " needs --against");
-                }
-            }
-            System.exit(run(options) ? 0 : 1);
+            Optional<Checkout> other = options.directory("--against").map(Checkout::at);
+            System.exit(other.isPresent() ? compare(other.get(), options) : runOwn(options));
         } catch (Options.Usage wrong) {
             System.err.println(
-                    "weir: usage: weir bench [--long] [-v] [--against REVISION [--rounds N]] [PART…] [OPTION…]; "
+                    "weir: usage: weir bench [--long] [-v] [--against REVISION [--rounds N]] [--size N] [PART…] [OPTION…]; "
                             + wrong.getMessage());
             System.exit(2);
         }
     }
 
-    private static boolean runAlone(Part part, Options options) {
+    private static int compare(Checkout other, Options options) throws IOException, InterruptedException {
+        if (options.flag("--against")) {
+            throw new Options.Usage("--against can be given only once");
+        }
+        if (options.flag(DataPaths.NAME)) {
+            return runAlone(List.of(new DataPaths(Checkout.OWN, other)), options);
+        }
+        int rounds = options.positive("--rounds").orElse(3);
+        List<Part> control = controlParts(options, Optional.of(new ControlPart.Other(other, rounds)));
+        return control.isEmpty()
+                ? Comparison.run(Checkout.OWN.root(), other.root(), rounds, options.rest())
+                : runAlone(control, options);
+    }
+
+    /** Takes the options of the control plane's parts, and returns the parts that they name. */
+    private static List<Part> controlParts(Options options, Optional<ControlPart.Other> other) {
+        boolean all = options.flag(ControlPart.ALL);
+        OptionalInt size = options.positive("--size");
+        List<Part> parts = CONTROL.stream()
+                .filter(benchmark -> options.flag(benchmark.name()) || all)
+                .<Part>map(benchmark -> new ControlPart(benchmark, other, size))
+                .toList();
+        if (size.isPresent() && parts.size() != 1) {
+            throw new Options.Usage("--size needs exactly one of " + controlNames());
+        }
+        return parts;
+    }
+
+    private static String controlNames() {
+        return CONTROL.stream().map(ControlBenchmark::name).collect(Collectors.joining(", "));
+    }
+
+    private static int runAlone(List<Part> parts, Options options) {
         Effort effort = options.flag("--long") ? Effort.LONG : Effort.SHORT;
         boolean verbose = options.flag("-v");
         if (!options.rest().isEmpty()) {
-            throw new Options.Usage(
-                    part.name() + " cannot be combined with " + options.rest().getFirst());
+            throw new Options.Usage("with --against, " + parts.getFirst().name() + " cannot be combined with "
+                    + options.rest().getFirst());
         }
-        return run(List.of(part), effort, verbose);
+        return run(parts, effort, verbose);
     }
 
-    private static boolean run(Options options) {
+    private static int runOwn(Options options) {
+        for (String word : List.of("--rounds", DataPaths.NAME)) {
+            if (options.flag(word)) {
+                throw new Options.Usage(word + " needs --against");
+            }
+        }
         Effort effort = options.flag("--long") ? Effort.LONG : Effort.SHORT;
         boolean verbose = options.flag("-v");
         Failover failover = new Failover(FailoverOptions.of(options));
@@ -78,26 +104,27 @@ public final class Bench {
                 new Imports(),
                 new Probes(),
                 new Api(),
-                new ManyTargets(),
                 new Memory(),
                 new Sync(),
-                new ManyConnections(),
                 failover,
                 new Bgp(),
                 new Cards());
         List<String> known = parts.stream().map(Part::name).toList();
+        List<Part> wanted = new ArrayList<>(controlParts(options, Optional.empty()));
         List<String> words = options.rest();
         if (!known.containsAll(words)) {
             throw new Options.Usage(
-                    "PART is one of " + String.join(", ", known) + "; failover alone takes " + FailoverOptions.USAGE);
+                    "PART is one of " + String.join(", ", known) + ", " + controlNames() + ", " + ControlPart.ALL + "; failover alone takes " + FailoverOptions.USAGE);
         }
-        List<Part> wanted = parts.stream()
-                .filter(part -> words.isEmpty() ? !part.byHand() : words.contains(part.name()))
-                .toList();
+        boolean all = words.isEmpty() && wanted.isEmpty();
+        parts.stream().filter(part -> all ? !part.byHand() : words.contains(part.name())).forEach(wanted::add);
+        if (all) {
+            CONTROL.forEach(benchmark -> wanted.add(new ControlPart(benchmark, Optional.empty(), OptionalInt.empty())));
+        }
         return run(wanted, effort, verbose);
     }
 
-    private static boolean run(List<Part> parts, Effort effort, boolean verbose) {
+    private static int run(List<Part> parts, Effort effort, boolean verbose) {
         Leftovers.ofTheDead(NAME);
         Report report = new Report(Machine.describe());
         System.out.println(report.heading());
@@ -114,7 +141,7 @@ public final class Bench {
                     table.print(row);
                 });
                 report.add(part, rows, (System.nanoTime() - start) / 1e9);
-            } catch (Exception failed) {
+            } catch (Exception | AssertionError failed) {
                 whole = false;
                 String why = Optional.ofNullable(failed.getMessage()).orElse(failed.toString());
                 report.fail(part, rows, why);
@@ -126,7 +153,7 @@ public final class Bench {
         }
         System.out.println(report.summary());
         System.out.println("written to " + report.write(Report.directory()));
-        return whole;
+        return whole ? 0 : 1;
     }
 
     private static void requireCommands(Part part) {

@@ -35,7 +35,11 @@ final class BenchObject implements AutoCloseable {
      * @param programs the names of the programs that the caller will use
      */
     static BenchObject load(String name, Map<String, Integer> sizes, Map<String, BpfMap> shared, String... programs) {
-        byte[] elf = read(name);
+        return load(name, read(name), sizes, shared, programs);
+    }
+
+    /** Loads a BPF object from the bytes of its file. */
+    static BenchObject load(String name, byte[] elf, Map<String, Integer> sizes, Map<String, BpfMap> shared, String... programs) {
         BenchObject loaded = new BenchObject(elf);
         try (BpfObject object = BpfObject.open(name, elf)) {
             sizes.forEach((map, entries) -> object.map(map).maxEntries(entries));
@@ -81,7 +85,7 @@ final class BenchObject implements AutoCloseable {
         List.copyOf(maps.values()).forEach(BpfMap::close);
     }
 
-    private static byte[] read(String name) {
+    static byte[] read(String name) {
         String resource = "/bench-bpf/" + name + ".bpf.o";
         try (InputStream stream = BenchObject.class.getResourceAsStream(resource)) {
             if (stream == null) {

@@ -18,10 +18,8 @@ final class Changes implements Part {
 
     private static final int CONNECTIONS = 100_000;
 
-    /** The number of unmeasured warm-up runs for each kind of configuration change. */
-    private static final int WARM = 10;
-
-    private static final int EACH = 6;
+    /** The number of changes of each kind in a round. */
+    static final int EACH = 6;
 
     /** The interval at which the BPF maps are polled to see whether a change has taken effect. */
     private static final long LOOK_NANOS = 50_000;
@@ -93,9 +91,9 @@ final class Changes implements Part {
             String by, List<ChangeKinds.Kind<C>> kinds, Timed<C> timed, Effort effort, Consumer<Row> rows)
             throws Exception {
         Map<String, List<Double>> millis = new LinkedHashMap<>();
-        for (int i = -WARM; i < EACH * effort.rounds(); i++) {
+        for (int i = -JavaChanges.WARM; i < EACH * effort.rounds(); i++) {
             for (ChangeKinds.Kind<C> kind : kinds) {
-                double took = timed.millis(kind.change(), kind.seen(), i + WARM);
+                double took = timed.millis(kind.change(), kind.seen(), i + JavaChanges.WARM);
                 if (i >= 0) {
                     millis.computeIfAbsent(kind.name(), _ -> new ArrayList<>()).add(took);
                 }

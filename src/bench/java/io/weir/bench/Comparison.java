@@ -26,26 +26,18 @@ final class Comparison {
 
     private Comparison() {}
 
-    static void requireCheckout(Path tree) {
-        if (!Files.isRegularFile(tree.resolve("weir")) || !Files.isExecutable(tree.resolve("weir"))) {
-            throw new Options.Usage(tree + " is not a checkout of Weir");
-        }
+    /** Each round begins with the tree that ran last, so that a drift in the machine's speed favors neither. */
+    static boolean isOwnTurn(int turn) {
+        return (turn + 1) / 2 % 2 == 0;
     }
 
     /** Prints the ratios. Returns the exit code of the first benchmark run that fails, or 0. */
     static int run(Path own, Path other, int rounds, List<String> arguments) throws IOException, InterruptedException {
-        if (rounds < 1) {
-            throw new Options.Usage("--rounds must be at least 1");
-        }
-        if (arguments.contains("--against")) {
-            throw new Options.Usage("--against can be given only once");
-        }
         List<Path> trees = List.of(own, other);
         List<List<Map<Figure, Double>>> results = List.of(new ArrayList<>(), new ArrayList<>());
         Path log = Files.createDirectories(Report.directory()).resolve("against.log");
         for (int turn = 0; turn < 2 * rounds; turn++) {
-            // Each round begins with the tree that ran last, so that a drift in the machine's speed favors neither.
-            int side = (turn + 1) / 2 % 2;
+            int side = isOwnTurn(turn) ? 0 : 1;
             System.err.printf("weir: run %d of %d, in %s%n", turn + 1, 2 * rounds, trees.get(side));
             int status = bench(trees.get(side), arguments, log);
             if (status != 0) {

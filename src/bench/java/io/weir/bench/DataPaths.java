@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * <p>The time also depends on where the kernel happens to place a node's programs and maps, by up to 15 %. So the
  * nodes are started several times, and each start counts as one sample.
  */
-record DataPaths(Path own, Path other) implements Part {
+record DataPaths(Checkout own, Checkout other) implements Part {
 
     static final String NAME = "data-path";
 
@@ -49,7 +49,7 @@ record DataPaths(Path own, Path other) implements Part {
     public String method() {
         return "ns a packet as in 'packets', in the programs of two running nodes, which take turns every few"
                 + " milliseconds. Each start of the nodes is one sample. The ratio is the median over the starts, with"
-                + " its 95 % confidence interval. The other is " + other + ".";
+                + " its 95 % confidence interval. The other is " + other.root() + ".";
     }
 
     @Override

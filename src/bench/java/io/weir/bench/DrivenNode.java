@@ -42,7 +42,7 @@ final class DrivenNode implements AutoCloseable {
     private final int serverSide;
 
     /** @param slot the index of the node's program in the driver; must be unique */
-    DrivenNode(Path checkout, Mode mode, Driver driver, int slot) throws Exception {
+    DrivenNode(Checkout checkout, Mode mode, Driver driver, int slot) throws Exception {
         this.mode = mode;
         this.slot = slot;
         this.driver = driver;

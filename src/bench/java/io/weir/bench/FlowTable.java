@@ -8,8 +8,10 @@ import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.Btf;
 import io.weir.linux.bpf.MappedArray;
 import io.weir.linux.bpf.TestRun;
+import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -50,8 +52,20 @@ final class FlowTable implements AutoCloseable {
      * @param pairs the flow table of the baseline program, if its lookups should be measured too
      */
     FlowTable(Function<String, BpfMap> maps, Optional<BpfMap> pairs) {
+        this(BenchObject.read("table"), maps, pairs);
+    }
+
+    /**
+     * Loads the helper programs of a checkout, which match that revision's maps and its way to place a record. The fields
+     * that {@link #add} sets have had the same offsets since f321f1a.
+     */
+    FlowTable(Checkout checkout, Function<String, BpfMap> maps) throws IOException {
+        this(Files.readAllBytes(checkout.root().resolve("target/bench-bpf/table.bpf.o")), maps, Optional.empty());
+    }
+
+    private FlowTable(byte[] elf, Function<String, BpfMap> maps, Optional<BpfMap> pairs) {
         Map<String, BpfMap> shared = new HashMap<>();
-        for (Btf.MapDeclaration map : BenchObject.maps("table")) {
+        for (Btf.MapDeclaration map : Btf.ofObject(elf).maps()) {
             if (map.name().equals("nat_entries")) {
                 pairs.ifPresent(entries -> shared.put(map.name(), entries));
             } else if (!map.name().equals("walks")) {
@@ -60,6 +74,7 @@ final class FlowTable implements AutoCloseable {
         }
         object = BenchObject.load(
                 "table",
+                elf,
                 Map.of(),
                 shared,
                 "add_flows",

@@ -23,11 +23,16 @@ final class LargeConfig {
     }
 
     static String large() {
+        return large(PROXIES);
+    }
+
+    /** The large configuration with another number of proxies. */
+    static String large(int proxies) {
         String routes = IntStream.range(0, ROUTES)
                 .mapToObj(i -> "{:source \"11.%d.%d.0/24\" :target {:ip \"172.16.2.2\" :port 8080}}"
                         .formatted(i / 256, i % 256))
                 .collect(Collectors.joining("\n", " :source-routes [", "]"));
-        return IntStream.range(1, PROXIES)
+        return IntStream.range(1, proxies)
                 .mapToObj(i -> proxy(name(i), address(i), target(i), ""))
                 .collect(Collectors.joining("\n", "[" + proxy(MAIN, "192.0.2.1", targets(1), routes) + "\n", "]"));
     }

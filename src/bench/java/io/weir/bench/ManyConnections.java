@@ -3,6 +3,7 @@ package io.weir.bench;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.linux.bpf.BpfMap;
+import io.weir.model.Plural;
 import io.weir.testing.Leftovers;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -12,22 +13,19 @@ import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.OptionalDouble;
 
 /** Measures operations whose time grows with the number of connections: a node joining, and listing connections. */
-final class ManyConnections implements Part {
+final class ManyConnections implements ControlBenchmark {
 
-    private static final String WEIR = "weir";
-
-    /** The time limits below are for one million connections. They grow in proportion for more connections. */
     private static final int MILLION = 1_000_000;
 
     private static final Addresses OTHER_CLIENTS = new Addresses(
             Addresses.V4.family(), Addresses.bytes("10.128.0.0"), Addresses.V4.vip(), Addresses.V4.target());
 
-    private static final double JOIN_SECONDS = 5;
-    private static final double LIST_SECONDS = 10;
+    private static final String BY_API = "listing half by the API";
+    private static final String FROM_PINS = "listing half from the pins";
+    private static final String JOIN = "a joining node holds all";
 
     @Override
     public String name() {
@@ -42,35 +40,46 @@ final class ManyConnections implements Part {
     }
 
     @Override
-    public void run(Effort effort, Consumer<Row> rows) throws Exception {
+    public List<Integer> sizes(Effort effort) {
+        return effort.equals(Effort.LONG) ? List.of(MILLION / 10, MILLION, 10 * MILLION) : List.of(MILLION / 10, MILLION);
+    }
+
+    @Override
+    public String describe(int size) {
+        return Plural.of(size, "connection");
+    }
+
+    @Override
+    public OptionalDouble limit(String row, int connections) {
+        return OptionalDouble.of(connections >= MILLION && (row.equals(BY_API) || row.equals(JOIN)) ? 0.5 : 1);
+    }
+
+    @Override
+    public List<Row> measure(Checkout checkout, int connections, Effort effort) throws IOException {
         Path keyring = Files.createTempFile(Leftovers.ownName(Bench.NAME) + "-", ".keyring");
         try (Site site = new Site()) {
             Files.writeString(keyring, HexFormat.of().formatHex(new SecureRandom().generateSeed(32)) + "\n");
             site.in(Site.BACKEND, "echo 1 >/proc/sys/net/ipv4/ip_forward");
             Site.Lane first = lane(site, "first");
             Site.Lane second = lane(site, "second");
-            for (int connections : effort.equals(Effort.LONG)
-                    ? List.of(MILLION / 10, MILLION, 10 * MILLION)
-                    : List.of(MILLION / 10, MILLION)) {
-                try (WeirProcess carrier = node(site, first, second, keyring, connections)) {
-                    fill(carrier, Addresses.V4, connections / 2);
-                    list(site, first, "by the API", "--url http://127.0.0.1:8081", connections, rows);
-                    list(site, first, "from the pins", "--pin-path " + carrier.pins(), connections, rows);
-                    fill(carrier, OTHER_CLIENTS, connections / 2);
-                    long start = System.nanoTime();
-                    try (WeirProcess joiner = node(site, second, first, keyring, connections)) {
-                        joiner.awaitReady();
-                        double seconds = (System.nanoTime() - start) / 1e9;
-                        requireHeld(joiner, connections);
-                        rows.accept(timed(
-                                        "a joining node holds " + connections + " connections",
-                                        seconds,
-                                        JOIN_SECONDS,
-                                        connections)
-                                .noting("its start took " + Numbers.text(joiner.startSeconds()) + " s; resident "
-                                        + Numbers.text(joiner.residentMegabytes()) + " MB, its peer "
-                                        + Numbers.text(carrier.residentMegabytes()) + " MB"));
-                    }
+            try (WeirProcess carrier = node(checkout, site, first, second, keyring, connections)) {
+                int half = Math.ceilDiv(connections, 2);
+                fill(carrier, Addresses.V4, half);
+                Row byApi = list(checkout, site, first, BY_API, "--url http://127.0.0.1:8081", half);
+                Row fromPins = list(checkout, site, first, FROM_PINS, "--pin-path " + carrier.pins(), half);
+                fill(carrier, OTHER_CLIENTS, half);
+                long start = System.nanoTime();
+                try (WeirProcess joiner = node(checkout, site, second, first, keyring, connections)) {
+                    joiner.awaitReady();
+                    Row join = Row.of(JOIN, "s", WEIR, (System.nanoTime() - start) / 1e9)
+                            .noting("weir's start took " + Numbers.text(joiner.startSeconds()) + " s");
+                    requireHeld(joiner, connections);
+                    return List.of(
+                            byApi,
+                            fromPins,
+                            join,
+                            Row.of("resident, the joining node", "MB", WEIR, joiner.residentMegabytes()),
+                            Row.of("resident, its peer", "MB", WEIR, carrier.residentMegabytes()));
                 }
             }
         } finally {
@@ -85,8 +94,8 @@ final class ManyConnections implements Part {
         return lane;
     }
 
-    private static WeirProcess node(Site site, Site.Lane lane, Site.Lane peer, Path keyring, int connections) {
-        return new WeirProcess(site.path(lane.role()), lane.role(), """
+    private static WeirProcess node(Checkout checkout, Site site, Site.Lane lane, Site.Lane peer, Path keyring, int connections) {
+        return new WeirProcess(checkout, site.path(lane.role()), lane.role(), """
                 [{:name "web" :listen {:interfaces ["client0"] :address "192.0.2.1" :port 80}
                   :default-target {:ip "172.16.2.2" :port 8080}}]""", """
                 :admin-api {:enabled true} :connection-timeout-sec 86400 :max-connections %d
@@ -97,25 +106,23 @@ final class ManyConnections implements Part {
     private static void fill(WeirProcess weir, Addresses net, int connections) throws IOException {
         Map<String, BpfMap> maps = new PinnedMaps(weir.pins()).openAll();
         try (Driver driver = new Driver();
-                FlowTable table = new FlowTable(maps::get, Optional.empty())) {
+                FlowTable table = new FlowTable(weir.checkout(), maps::get)) {
             table.add(net, WeirTables.TCP, connections, 0, 0, driver.jiffies(), _ -> {});
         } finally {
             maps.values().forEach(BpfMap::close);
         }
     }
 
-    private static void list(
-            Site site, Site.Lane lane, String how, String source, int connections, Consumer<Row> rows) {
-        int wanted = connections / 2;
+    private static Row list(Checkout checkout, Site site, Site.Lane lane, String name, String source, int wanted) {
         long start = System.nanoTime();
         String listed = site.in(
                 lane.role(),
-                WeirProcess.LAUNCHER + " connections --limit " + wanted + " " + source + " | grep -c ^tcp");
+                checkout.command("connections --limit " + wanted + " " + source + " | grep -c ^tcp"));
         double seconds = (System.nanoTime() - start) / 1e9;
         if (!listed.strip().equals(Integer.toString(wanted))) {
-            throw new IllegalStateException("listing " + wanted + " connections " + how + " gave: " + listed);
+            throw new IllegalStateException(name + " gave " + listed.strip() + " of " + wanted + " connections");
         }
-        rows.accept(timed("listing " + wanted + " connections " + how, seconds, LIST_SECONDS, connections));
+        return Row.of(name, "s", WEIR, seconds);
     }
 
     private static void requireHeld(WeirProcess weir, int connections) throws IOException {
@@ -127,10 +134,5 @@ final class ManyConnections implements Part {
                         "the node is ready with " + held + " of " + connections + " connections");
             }
         }
-    }
-
-    private static Row timed(String name, double seconds, double goal, int connections) {
-        return Row.of(name, "s", WEIR, seconds)
-                .with(Goal.atMost("seconds", seconds, goal * Math.max(1, connections / MILLION)));
     }
 }

@@ -1,12 +1,14 @@
 package io.weir.bench;
 
 import io.weir.lab.Await;
+import io.weir.model.Plural;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.Leftovers;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.OptionalDouble;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -14,13 +16,17 @@ import java.util.stream.IntStream;
 /**
  * Measures the cost of querying a node as its number of targets grows from 100 to 16,000, near the data path's limit.
  */
-final class ManyTargets implements Part {
+final class ManyTargets implements ControlBenchmark {
 
-    private static final String WEIR = "weir";
     private static final int FEW = 100;
-    private static final List<Integer> MANY = List.of(1_600, 16_000);
+    private static final int MOST = 16_000;
     private static final int GROUP = 10;
-    private static final String SCRAPE = "curl -sf http://127.0.0.1:9090/metrics";
+    private static final String METRICS = "curl -sf http://127.0.0.1:9090/metrics";
+
+    private static final String SCRAPE = "scrape";
+    private static final String STATUS = "weir status";
+    private static final String RELOAD = "weir reload";
+    private static final String RESIDENT = "resident";
 
     /**
      * The goal for the resident memory of a node with {@link #FEW} targets. The value comes from an earlier measurement
@@ -37,7 +43,7 @@ final class ManyTargets implements Part {
     public String method() {
         return "A process with the program's own JVM options checks proxies of " + GROUP
                 + " targets each by TCP, every ten"
-                + " seconds, against nginx. Commands: from their start to their end. Resident: the most after any of them."
+                + " seconds, against nginx. Commands: from their start to their end. Resident: the most after a scrape or the status."
                 + " A reload changes a weight in each proxy.";
     }
 
@@ -47,40 +53,64 @@ final class ManyTargets implements Part {
     }
 
     @Override
-    public void run(Effort effort, Consumer<Row> rows) throws Exception {
+    public List<Integer> sizes(Effort effort) {
+        return List.of(FEW, MOST / 10, MOST);
+    }
+
+    @Override
+    public String describe(int size) {
+        return Plural.of(size, "target");
+    }
+
+    @Override
+    public OptionalDouble limit(String row, int targets) {
+        return switch (row) {
+            case SCRAPE, STATUS, RELOAD -> OptionalDouble.of(targets == MOST ? 0.4 : 1);
+            case RESIDENT -> OptionalDouble.of(1);
+            default -> OptionalDouble.empty();
+        };
+    }
+
+    @Override
+    public List<Goal> goals(Row row, int targets) {
+        return row.name().equals(RESIDENT)
+                ? List.of(Goal.atMost(RESIDENT, row.median(WEIR), targets == FEW ? FEW_MEGABYTES : 450))
+                : List.of();
+    }
+
+    @Override
+    public List<Row> measure(Checkout checkout, int targets, Effort effort) throws IOException {
+        if (targets % GROUP != 0) {
+            throw new IllegalArgumentException("the size must be a multiple of " + GROUP);
+        }
+        String settings = ":health-check-enabled true :metrics {:enabled true} :admin-api {:enabled true}";
         Path files = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-targets");
         try (Site site = new Site()) {
             Site.Lane lane = CheckedTargets.lane(site, name());
-            try (BackgroundProcess _ = CheckedTargets.nginx(site, files)) {
-                measure(site, lane, FEW, effort, rows);
-                MANY.forEach(targets -> measure(site, lane, targets, effort, rows));
+            try (BackgroundProcess _ = CheckedTargets.nginx(site, files);
+                    WeirProcess weir = new WeirProcess(
+                            checkout, site.path(lane.role()), lane.role(), proxies(lane, targets, 0), settings)) {
+                return measure(site, lane, weir, targets, effort);
             }
         } finally {
             Http.delete(files);
         }
     }
 
-    private static void measure(Site site, Site.Lane lane, int targets, Effort effort, Consumer<Row> rows) {
-        String settings = ":health-check-enabled true :metrics {:enabled true} :admin-api {:enabled true}";
-        try (WeirProcess weir =
-                new WeirProcess(site.path(lane.role()), lane.role(), proxies(lane, targets, 0), settings)) {
-            String checked = SCRAPE + " | grep -c '^lb_health_check_latency_seconds_count' || true";
-            Await.until(
-                    "all targets are checked",
-                    () -> site.in(lane.role(), checked).strip().equals(String.valueOf(targets)));
-            Looks looks = new Looks(site, lane, weir, effort.bulkRounds());
-            String size = ", " + targets + " targets";
-            Row scrape = Row.of("scrape" + size, "s", WEIR, looks.seconds(SCRAPE, _ -> {}));
-            rows.accept(scrape.with(Goal.atMost("scrape", scrape.median(WEIR), 1)));
-            Row status = Row.of("weir status" + size, "s", WEIR, looks.verb("status", _ -> {}));
-            rows.accept(status.with(Goal.atMost("status", status.median(WEIR), 3)));
-            rows.accept(Row.of("resident" + size, "MB", WEIR, looks.resident)
-                    .with(Goal.atMost("resident", looks.resident, targets == FEW ? FEW_MEGABYTES : 450)));
-            rows.accept(Row.of("weir health" + size, "s", WEIR, looks.verb("health", _ -> {})));
-            rows.accept(Row.of("weir top" + size, "s", WEIR, looks.verb("top --interval 0.1", _ -> {})));
-            IntConsumer change = round -> weir.write(proxies(lane, targets, 1 + round));
-            rows.accept(Row.of("weir reload" + size, "s", WEIR, looks.verb("reload", change)));
-        }
+    private static List<Row> measure(Site site, Site.Lane lane, WeirProcess weir, int targets, Effort effort) {
+        String checked = METRICS + " | grep -c '^lb_health_check_latency_seconds_count' || true";
+        Await.until(
+                "all targets are checked",
+                () -> site.in(lane.role(), checked).strip().equals(String.valueOf(targets)));
+        Looks looks = new Looks(site, lane, weir, effort.bulkRounds());
+        IntConsumer change = round -> weir.write(proxies(lane, targets, 1 + round));
+        return List.of(
+                Row.of(SCRAPE, "s", WEIR, looks.seconds(METRICS, _ -> {})),
+                Row.of(STATUS, "s", WEIR, looks.verb("status", _ -> {})),
+                Row.of(RESIDENT, "MB", WEIR, looks.resident),
+                Row.of("weir health", "s", WEIR, looks.verb("health", _ -> {})),
+                Row.of("weir top", "s", WEIR, looks.verb("top --interval 0.1", _ -> {})),
+                Row.of(RELOAD, "s", WEIR, looks.verb("reload", change)));
     }
 
     /** Times CLI commands, and records the node's largest resident memory after any of them. */
@@ -100,7 +130,7 @@ final class ManyTargets implements Part {
         }
 
         double[] verb(String verb, IntConsumer before) {
-            return seconds("'" + WeirProcess.LAUNCHER + "' " + verb + " --url http://127.0.0.1:8081", before);
+            return seconds(weir.checkout().command(verb + " --url http://127.0.0.1:8081"), before);
         }
 
         double[] seconds(String command, IntConsumer before) {

@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 
 /** The command-line arguments. Each option is removed from the list when it is read. */
@@ -35,10 +36,18 @@ final class Options {
         if (value.isEmpty()) {
             return otherwise;
         }
-        if (!value.getFirst().matches("[0-9]{1,6}")) {
+        if (!value.getFirst().matches("[0-9]{1,8}")) {
             throw new Usage(option + " takes a number");
         }
         return Integer.parseInt(value.getFirst());
+    }
+
+    OptionalInt positive(String option) {
+        int number = number(option, -1);
+        if (number == 0) {
+            throw new Usage(option + " must be at least 1");
+        }
+        return number < 0 ? OptionalInt.empty() : OptionalInt.of(number);
     }
 
     Optional<Path> directory(String option) {

@@ -28,7 +28,7 @@ final class PinnedWeir implements AutoCloseable {
      * @param connections the capacity of the flow table
      */
     PinnedWeir(String proxies, int connections) {
-        this.pins = Path.of("/sys/fs/bpf", Leftovers.ownName(Bench.NAME) + "-node");
+        this.pins = WeirProcess.pinPath("node");
         // Remove the pins even if the benchmark is interrupted. The kernel then frees the programs when we exit.
         Runtime.getRuntime().addShutdownHook(cleaner);
         this.loadBalancer = LoadBalancer.start(parse(proxies, connections));

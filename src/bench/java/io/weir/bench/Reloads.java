@@ -48,7 +48,7 @@ final class Reloads implements Part {
 
     private void measure(Router router, WeirProcess weir, AdminCalls calls, Effort effort, Consumer<Row> rows)
             throws Exception {
-        String verb = WeirProcess.LAUNCHER + " reload | wc -l";
+        String verb = Checkout.OWN.command("reload | wc -l");
         int rounds = effort.rounds();
         double[] node = new double[rounds];
         double[] cpu = new double[rounds];

@@ -33,6 +33,10 @@ record Row(String name, String unit, Map<String, Samples> values, List<Goal> goa
         return new Row(name, unit, values, more, note);
     }
 
+    Row named(String newName) {
+        return new Row(newName, unit, values, goals, note);
+    }
+
     Row noting(String words) {
         return new Row(
                 name, unit, values, goals, note.isEmpty() || words.isEmpty() ? note + words : note + "; " + words);

@@ -50,8 +50,6 @@ final class Scale implements Part {
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         rebuild(effort, rows);
         try (Router router = new Router()) {
-            start(router, effort, rows, ONE, LargeConfig.one(), true);
-            start(router, effort, rows, MANY, LargeConfig.large(), false);
             router.inside(Router.BALANCER, () -> {
                 try (Driver driver = new Driver();
                         WeirTables small = new WeirTables(CONNECTIONS, router.wire(driver));
@@ -78,26 +76,6 @@ final class Scale implements Part {
         });
         Row row = Row.of("table of " + targets.size() + " targets, " + size + " slots", "ms", "weir", millis);
         rows.accept(row.with(Goal.atMost("weir", row.median("weir"), 20)));
-    }
-
-    private static void start(
-            Router router, Effort effort, Consumer<Row> rows, String name, String proxies, boolean goals) {
-        double[] seconds = new double[effort.bulkRounds()];
-        double[] megabytes = new double[effort.bulkRounds()];
-        // The first round fills the page cache and is not counted.
-        for (int round = -1; round < effort.bulkRounds(); round++) {
-            try (WeirProcess weir = new WeirProcess(
-                    router.path(Router.BALANCER), "start", proxies, ":xdp-mode :native :max-connections 100000")) {
-                if (round >= 0) {
-                    seconds[round] = weir.startSeconds();
-                    megabytes[round] = weir.residentMegabytes();
-                }
-            }
-        }
-        Row start = Row.of("start to forwarding, " + name, "s", "weir run", seconds);
-        Row resident = Row.of("resident, " + name, "MB", "weir run", megabytes);
-        rows.accept(goals ? start.with(Goal.atMost("weir run", start.median("weir run"), 4)) : start);
-        rows.accept(goals ? resident.with(Goal.atMost("weir run", resident.median("weir run"), 160)) : resident);
     }
 
     private static void changes(PinnedWeir large, Effort effort, Consumer<Row> rows) {

@@ -21,7 +21,7 @@ final class TlsEnds {
 
     static final int PLAIN_PORT = 8444;
 
-    private static final Path SOURCES = WeirProcess.LAUNCHER.resolveSibling("src/bench/c");
+    private static final Path SOURCES = Checkout.OWN.root().resolve("src/bench/c");
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Site site;

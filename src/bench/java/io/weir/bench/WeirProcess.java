@@ -12,11 +12,7 @@ import java.util.List;
 /** Runs {@code ./weir run} as a separate process in a network namespace. Closing it removes all its BPF objects. */
 final class WeirProcess implements AutoCloseable {
 
-    static final Path LAUNCHER =
-            Path.of(System.getProperty("weir.root", "."), "weir").toAbsolutePath();
-    private static final Path BPFFS = Path.of("/sys/fs/bpf");
-
-    private final Path launcher;
+    private final Checkout checkout;
     private final Path pins;
     private final String settings;
     private final Path file;
@@ -32,14 +28,14 @@ final class WeirProcess implements AutoCloseable {
      * @param settings additional entries for the {@code :settings} map, in EDN syntax
      */
     WeirProcess(Path namespace, String name, String proxies, String settings) {
-        this(LAUNCHER.getParent(), namespace, name, proxies, settings);
+        this(Checkout.OWN, namespace, name, proxies, settings);
     }
 
     /** Starts the Weir of another checkout. */
-    WeirProcess(Path checkout, Path namespace, String name, String proxies, String settings) {
-        this.launcher = checkout.resolve("weir");
+    WeirProcess(Checkout checkout, Path namespace, String name, String proxies, String settings) {
+        this.checkout = checkout;
         this.namespace = namespace;
-        this.pins = BPFFS.resolve(Leftovers.ownName(Bench.NAME) + "-" + name);
+        this.pins = pinPath(name);
         this.settings = settings;
         try {
             this.file = Files.createTempFile(Leftovers.ownName(Bench.NAME) + "-", ".edn");
@@ -48,14 +44,19 @@ final class WeirProcess implements AutoCloseable {
         }
         write(proxies);
         long start = System.nanoTime();
-        this.daemon = BackgroundProcess.start(namespace, List.of(launcher.toString(), "run", "-c", file.toString()));
+        this.daemon = BackgroundProcess.start(namespace, List.of(checkout.launcher().toString(), "run", "-c", file.toString()));
         try {
-            daemon.await(line -> line.contains("ready") || line.contains("forwarding;"));
+            daemon.await(line -> line.contains("ready: ") || line.contains("forwarding;"));
         } catch (RuntimeException failed) {
             close();
             throw failed;
         }
         this.startSeconds = (System.nanoTime() - start) / 1e9;
+    }
+
+    /** Returns a bpffs directory that a later run removes if this run leaves it behind. */
+    static Path pinPath(String name) {
+        return Path.of("/sys/fs/bpf", Leftovers.ownName(Bench.NAME) + "-" + name);
     }
 
     /** Rewrites the configuration file with the given proxies, but does not trigger a reload. */
@@ -76,6 +77,10 @@ final class WeirProcess implements AutoCloseable {
     /** Waits until the node logs that it is ready to take over the VIPs. */
     void awaitReady() {
         daemon.await(line -> line.contains("this host is ready for the VIPs"));
+    }
+
+    Checkout checkout() {
+        return checkout;
     }
 
     Path pins() {
@@ -103,7 +108,7 @@ final class WeirProcess implements AutoCloseable {
     @Override
     public void close() {
         daemon.close();
-        Run.status("nsenter", "--net=" + namespace, launcher.toString(), "detach", "--pin-path", pins.toString());
+        checkout.detach(namespace, pins);
         try {
             Files.deleteIfExists(file);
         } catch (IOException failed) {

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.bench;
+
+import io.weir.LoadBalancer;
+import io.weir.config.ConfigFile;
+import io.weir.model.Endpoint;
+import io.weir.model.Group;
+import io.weir.model.Proxy;
+import io.weir.model.SourceRoute;
+import java.util.List;
+import java.util.StringJoiner;
+import java.util.function.IntConsumer;
+
+/**
+ * The changes of {@link LargeConfig#large} that are measured, and a program that makes them through the Java API. The
+ * program also runs with the libraries of earlier releases, so this class may use only the API for programs.
+ */
+final class JavaChanges {
+
+    /** The names of the kinds of change, in the order of {@link #on}. */
+    static final List<String> KINDS =
+            List.of("a weight", "a target", "a source route", "a drain", "declared health", "a proxy");
+
+    /** The number of unmeasured warm-up runs for each kind of change. */
+    static final int WARM = 10;
+
+    /** The beginning of the program's result line. */
+    static final String RESULT = "milliseconds: ";
+
+    static final String VIP = "192.0.2.1";
+    static final String EXTRA_VIP = "198.18.9.9";
+    static final Endpoint DRAINED = Endpoint.parse("172.20.0.5:8080");
+    static final Endpoint DECLARED = Endpoint.parse("172.20.0.6:8080");
+
+    final List<Group> weights = List.of(group(LargeConfig.targets(2)), group(LargeConfig.targets(3)));
+    final List<Group> targets = List.of(group(otherTarget(2)), group(otherTarget(3)));
+    final SourceRoute route =
+            proxies(LargeConfig.large()).getFirst().sourceRoutes().getFirst();
+    final Proxy extra = proxies(
+                    "[" + LargeConfig.proxy("extra", EXTRA_VIP, "{:ip \"172.20.9.250\" :port 8080}", "") + "]")
+            .getFirst();
+
+    /**
+     * Makes changes of all kinds in turns, and prints the duration of each in one line.
+     *
+     * @param arguments the pin path, the number of proxies, and the number of changes of each kind
+     */
+    public static void main(String[] arguments) {
+        String configuration = "{:proxies %s :settings {:xdp-mode :native :max-connections 100000 :pin-path \"%s\"}}"
+                .formatted(LargeConfig.large(Integer.parseInt(arguments[1])), arguments[0]);
+        StringJoiner result = new StringJoiner(" ", RESULT, "");
+        try (LoadBalancer balancer = LoadBalancer.start(ConfigFile.parse(configuration, "bench"))) {
+            List<IntConsumer> changes = new JavaChanges().on(balancer);
+            for (int i = 0; i < WARM + Integer.parseInt(arguments[2]); i++) {
+                for (IntConsumer change : changes) {
+                    long start = System.nanoTime();
+                    change.accept(i);
+                    double millis = (System.nanoTime() - start) / 1e6;
+                    if (i >= WARM) {
+                        result.add(Double.toString(millis));
+                    }
+                }
+            }
+        }
+        System.out.println(result);
+    }
+
+    /** Returns an action for each kind of change. An action takes the number of the iteration. */
+    List<IntConsumer> on(LoadBalancer balancer) {
+        String main = LargeConfig.MAIN;
+        return List.of(
+                i -> balancer.proxies().replaceTargets(main, weights.get(i % 2)),
+                i -> balancer.proxies().replaceTargets(main, targets.get(i % 2)),
+                turns(
+                        () -> balancer.routes(main).remove(route.source()),
+                        () -> balancer.routes(main).add(route)),
+                turns(
+                        () -> balancer.drains().start(main, DRAINED),
+                        () -> balancer.drains().undrain(main, DRAINED)),
+                turns(
+                        () -> balancer.health().force(main, DECLARED, false),
+                        () -> balancer.health().release(main, DECLARED)),
+                turns(
+                        () -> balancer.proxies().add(extra),
+                        () -> balancer.proxies().remove(extra.name())));
+    }
+
+    private static IntConsumer turns(Runnable first, Runnable second) {
+        return i -> (i % 2 == 0 ? first : second).run();
+    }
+
+    private static Group group(String targets) {
+        return proxies("[" + LargeConfig.proxy(LargeConfig.MAIN, VIP, targets, "") + "]")
+                .getFirst()
+                .defaultGroup();
+    }
+
+    private static List<Proxy> proxies(String edn) {
+        return ConfigFile.parse("{:proxies " + edn + "}", "bench").proxies();
+    }
+
+    /**
+     * Returns the large target list with its last address replaced by 172.20.8.{@code seed}. The seed also sets the
+     * first target's weight.
+     */
+    private static String otherTarget(int seed) {
+        return LargeConfig.targets(seed).replace("172.20.4.200", "172.20.8." + seed);
+    }
+}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.bench;
+
+import java.util.Locale;
+
+/** The releases with which goals compare this tree. */
+enum Release {
+    F321F1A,
+    DCE33878;
+
+    /** The abbreviated id of the release's commit. */
+    String commit() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    boolean isIn(Checkout checkout) {
+        return checkout.name().startsWith(commit());
+    }
+}
