@@ -59,7 +59,7 @@ final class Api implements Part {
                 double fresh = weir.residentMegabytes();
                 request(site, lane, STATUS, 2 * effort.loadSeconds()); // a warm-up for the JIT compiler
                 Row status = measure(site, lane, STATUS, effort);
-                rows.accept(status.with(Goal.atLeast("status requests a second", status.median(WEIR), 2_000)));
+                rows.accept(status.with(MemoryAccess.measure().atMost("a request", 1e9 / status.median(WEIR), 3_100)));
                 rows.accept(measure(site, lane, HEALTH, effort));
                 Row memory = Row.of("resident after that", "MB", WEIR, weir.residentMegabytes());
                 rows.accept(memory.with(Goal.atMost("resident MB", memory.median(WEIR), 200))

@@ -106,7 +106,7 @@ final class Changes implements Part {
         });
         Samples all = samples(millis.values().stream().flatMap(List::stream).toList());
         rows.accept(Row.of(all.values().length + " changes by " + by, "ms", Map.of("weir", all))
-                .with(Goal.atMost("p99", all.quantile(0.99), 10))
+                .with(MemoryAccess.measure().millisAtMost("p99", all.quantile(0.99), 62_000))
                 .noting(tail(all)));
     }
 

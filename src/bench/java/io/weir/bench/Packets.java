@@ -25,6 +25,9 @@ final class Packets implements Part {
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
+    /** The goal for a packet that is not for a listener, in memory accesses. */
+    private static final double UNMATCHED_ACCESSES = 0.43;
+
     static final int XDP_PASS = 2;
     static final int XDP_REDIRECT = 4;
 
@@ -86,13 +89,14 @@ final class Packets implements Part {
                 "weir v6",
                         unmatchedPacket(Addresses.V6, Contenders.weir(Addresses.V6), Addresses.V6.vip(), OTHER_PORT));
         Row row = turns.take("not for a listener: another port", otherPort, XDP_PASS);
-        rows.accept(row.with(Goal.atMost("weir v4", row.median("weir v4"), 70)));
+        MemoryAccess access = MemoryAccess.measure();
+        rows.accept(row.with(access.atMost("weir v4", row.median("weir v4"), UNMATCHED_ACCESSES)));
         Map<String, Turns.Turn> otherAddress = Map.of(
                 "prototype v4", unmatchedPacket(Addresses.V4, Contenders.prototype(), OTHER_V4, Addresses.VIP_PORT),
                 "weir v4", unmatchedPacket(Addresses.V4, Contenders.weir(Addresses.V4), OTHER_V4, Addresses.VIP_PORT),
                 "weir v6", unmatchedPacket(Addresses.V6, Contenders.weir(Addresses.V6), OTHER_V6, Addresses.VIP_PORT));
         row = turns.take("not for a listener: its port, another address", otherAddress, XDP_PASS);
-        rows.accept(row.with(Goal.atMost("weir v4", row.median("weir v4"), 70)));
+        rows.accept(row.with(access.atMost("weir v4", row.median("weir v4"), UNMATCHED_ACCESSES)));
         contenders.requireOnly(Reason.NOT_SERVICE);
     }
 
@@ -276,7 +280,7 @@ final class Packets implements Part {
         contenders.put("weir v4", flooding(Addresses.V4, Contenders.weir(Addresses.V4)));
         contenders.put("weir v6", flooding(Addresses.V6, Contenders.weir(Addresses.V6)));
         Row row = turns.take("SYN flood, random sources, table of " + connections + " full", contenders, XDP_REDIRECT);
-        rows.accept(row.with(Goal.atMost("weir v4", row.median("weir v4"), connections > 100_000 ? 500 : 400)));
+        rows.accept(row.with(MemoryAccess.measure().atMost("weir v4", row.median("weir v4"), connections > 100_000 ? 3.1 : 2.5)));
     }
 
     private static Turns.Turn flooding(Addresses net, int program) {

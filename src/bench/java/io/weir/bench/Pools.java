@@ -111,7 +111,7 @@ final class Pools implements Part {
                                         "refused first",
                                         connects(lane.vip(), CLOSED)))));
                 rows.accept(row.with(
-                        Goal.atMost("refused first", row.median("refused first"), 2 * row.median("accepted") + 1000)));
+                        Goal.atMost("refused first / accepted", row.median("refused first") / row.median("accepted"), 3)));
             }
         }
     }

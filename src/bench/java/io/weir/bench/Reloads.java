@@ -13,6 +13,9 @@ final class Reloads implements Part {
     private static final int CHANGES = 2 * LargeConfig.PROXIES;
     private static final ObjectMapper JSON = new ObjectMapper();
 
+    /** The goal for one changed weight, in memory accesses. */
+    private static final int WEIGHT_ACCESSES = 3_100;
+
     private int seed;
 
     @Override
@@ -64,11 +67,12 @@ final class Reloads implements Part {
             whole[at] = seconds(() -> require(lines(router.in(Router.BALANCER, verb)), CHANGES));
             idle[at] = seconds(() -> lines(router.in(Router.BALANCER, verb)));
         }
+        MemoryAccess access = MemoryAccess.measure();
         Row reload = Row.of("POST reload, " + CHANGES + " weights changed", "s", WEIR, node);
-        rows.accept(reload.with(Goal.atMost("reload", reload.median(WEIR), 1)));
+        rows.accept(reload.with(access.atMost("a weight", 1e9 * reload.median(WEIR) / CHANGES, WEIGHT_ACCESSES)));
         rows.accept(Row.of("the same, CPU of the node", "s", WEIR, cpu));
         Row program = Row.of("weir reload, " + CHANGES + " weights changed", "s", WEIR, whole);
-        rows.accept(program.with(Goal.atMost("verb", program.median(WEIR), 1)));
+        rows.accept(program.with(access.atMost("a weight", 1e9 * program.median(WEIR) / CHANGES, WEIGHT_ACCESSES)));
         rows.accept(Row.of("weir reload, nothing changed", "s", WEIR, idle));
         rows.accept(Row.of("resident after that", "MB", WEIR, weir.residentMegabytes()));
     }

@@ -75,7 +75,7 @@ final class Scale implements Part {
             Maglev.slots(Maglev.names(targets), weights, size);
         });
         Row row = Row.of("table of " + targets.size() + " targets, " + size + " slots", "ms", "weir", millis);
-        rows.accept(row.with(Goal.atMost("weir", row.median("weir"), 20)));
+        rows.accept(row.with(MemoryAccess.measure().millisAtMost("weir", row.median("weir"), 125_000)));
     }
 
     private static void changes(PinnedWeir large, Effort effort, Consumer<Row> rows) {
@@ -120,7 +120,7 @@ final class Scale implements Part {
 
     private static void change(Consumer<Row> rows, Effort effort, String name, boolean goal, IntConsumer change) {
         Row row = Row.of(name, "ms", MANY, timed(2 * effort.rounds(), change));
-        rows.accept(goal ? row.with(Goal.atMost("until the data path has it", row.median(MANY), 5)) : row);
+        rows.accept(goal ? row.with(MemoryAccess.measure().millisAtMost("weir", row.median(MANY), 31_000)) : row);
     }
 
     /** Runs the work a number of times after a warm-up, and returns the milliseconds of each run. */
@@ -182,7 +182,7 @@ final class Scale implements Part {
                 millis[round] = sweep.millis();
             }
             Row row = Row.of("expiry passes " + CONNECTIONS + " flows once", "ms of CPU", "weir", millis);
-            rows.accept(row.with(Goal.atMost("weir", row.median("weir"), 50)).noting("every five seconds"));
+            rows.accept(row.with(MemoryAccess.measure().millisAtMost("a flow", row.median("weir") / CONNECTIONS, 0.31)).noting("every five seconds"));
         }
     }
 }

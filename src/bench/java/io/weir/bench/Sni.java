@@ -45,7 +45,7 @@ final class Sni implements Part {
 
     @Override
     public List<String> commands() {
-        return List.of("nginx", "haproxy", "openssl", "ethtool", "ping", "ss");
+        return List.of("nginx", "haproxy", "openssl", "ethtool", "ss");
     }
 
     @Override
@@ -59,7 +59,7 @@ final class Sni implements Part {
             TlsEnds ends = new TlsEnds(site, files);
             List<Contender> contenders = new SniContenders(site, files, open::add).all();
             handshakes(ends, contenders, effort, rows);
-            latency(site, ends, contenders, effort, rows);
+            latency(ends, contenders, effort, rows);
             bulk(site, ends, contenders, effort, rows);
         } finally {
             for (AutoCloseable one : open.reversed()) {
@@ -141,25 +141,14 @@ final class Sni implements Part {
     }
 
     private static void latency(
-            Site site, TlsEnds ends, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
+            TlsEnds ends, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
         Rounds rounds = Rounds.take(ends, Kind.FULL, contenders, 1, effort.trafficRounds(), 400 * effort.loadSeconds());
-        double trip = roundTripMillis(site, contenders.getFirst().lane());
         Row median = rounds.row("one at a time, " + Kind.FULL.text + ", p50", "ms", Result::medianMillis);
         for (Hook hook : Hook.values()) {
-            median = median.with(Goal.atMost(
-                    hook + " SNI - plain",
-                    excess(median, hook.byName(), hook.plain()).median(),
-                    trip + 1));
+            median = median.with(Goal.atMost(hook + " SNI / plain", median.ratio(hook.byName(), hook.plain()), 1.4));
         }
-        rows.accept(median.noting("the limit is a round trip to the target + 1 ms"));
+        rows.accept(median);
         rows.accept(rounds.row("one at a time, " + Kind.FULL.text + ", p99", "ms", Result::slowMillis));
-    }
-
-    /** Returns the minimum ping time from a load balancer to the backend, which is the same for all load balancers. */
-    private static double roundTripMillis(Site site, Site.Lane lane) {
-        return Double.parseDouble(site.in(
-                lane.role(),
-                "LC_ALL=C ping -q -c 20 -i 0.01 " + lane.backend() + " | sed -n 's,^rtt.* = \\([0-9.]*\\)/.*,\\1,p'"));
     }
 
     /**

@@ -208,7 +208,8 @@ final class Sync implements Part {
                         "lag at " + perSecond + " connections/s, median", "ms", NODE, millis(status.lagMedian())));
                 Row row =
                         Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", NODE, millis(status.lag99()));
-                rows.accept(row.with(Goal.atMost(NODE, row.median(NODE), perSecond == 50 ? 10 : 100)));
+                // At the low rate, the lag is the polling intervals and not the work.
+                rows.accept(row.with(perSecond == 50 ? Goal.atMost(NODE, row.median(NODE), 10) : MemoryAccess.measure().millisAtMost(NODE, row.median(NODE), 620_000)));
             }
         }
     }
@@ -241,7 +242,7 @@ final class Sync implements Part {
             }
         }
         Row told = Row.of(FLOWS + " flows to a new peer, at 1,000 new connections/s", "s", NODE, seconds);
-        rows.accept(told.with(Goal.atMost(NODE, told.median(NODE), 15)));
+        rows.accept(told.with(MemoryAccess.measure().atMost("a flow", 1e9 * told.median(NODE) / FLOWS, 93)));
         rows.accept(Row.of("lag meanwhile, 99 of 100", "ms", NODE, lags));
         Row heap = Row.of("heap of both nodes then", "MB", NODE, megabytes);
         rows.accept(heap.with(Goal.atMost("both", heap.median(NODE), 64)));

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.bench;
+
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
+
+/**
+ * The time of one read from main memory whose address depends on the previous read. This is the machine's limit for a
+ * lookup in a large table. Goals that have neither a peer nor a release to compare with are multiples of it.
+ */
+record MemoryAccess(double nanos) {
+
+    private static final int LINE_BYTES = 64;
+
+    /** 256 MB, which is far more than the caches hold. */
+    private static final int LINES = 1 << 22;
+
+    private static final int READS = 100_000;
+    private static final int ROUNDS = 9;
+
+    /** Measures the access. Call this right after the figure that it is for, because a shared machine changes its speed. */
+    static MemoryAccess measure() {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment memory = arena.allocate((long) LINES * LINE_BYTES, LINE_BYTES);
+            for (long line = 0; line < LINES; line++) {
+                // A linear congruential generator with a full period links all lines into one cycle without a stride.
+                long next = (line * 1_664_525 + 1_013_904_223) % LINES;
+                memory.set(JAVA_LONG, line * LINE_BYTES, next * LINE_BYTES);
+            }
+            double[] nanos = new double[ROUNDS];
+            ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+            long at = 0;
+            for (int round = 0; round < ROUNDS; round++) {
+                // CPU time, so that other load on the machine cannot make a goal easier.
+                long start = threads.getCurrentThreadCpuTime();
+                at = follow(memory, at);
+                nanos[round] = (double) (threads.getCurrentThreadCpuTime() - start) / READS;
+            }
+            // The fastest round is the limit. The first rounds also include the JVM's interpreter.
+            return new MemoryAccess(new Samples(nanos).min());
+        }
+    }
+
+    private static long follow(MemorySegment memory, long from) {
+        long at = from;
+        for (int read = 0; read < READS; read++) {
+            at = memory.get(JAVA_LONG, at);
+        }
+        return at;
+    }
+
+    /** Returns the goal that a time in nanoseconds is at most that of {@code accesses} memory accesses. */
+    Goal atMost(String what, double measuredNanos, double accesses) {
+        return Goal.atMost(what + " / memory access (" + Numbers.text(nanos) + " ns)", measuredNanos / nanos, accesses);
+    }
+
+    /** Like {@link #atMost}, for a time in milliseconds. */
+    Goal millisAtMost(String what, double measuredMillis, double accesses) {
+        return atMost(what, 1e6 * measuredMillis, accesses);
+    }
+}
