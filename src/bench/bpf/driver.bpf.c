@@ -21,6 +21,47 @@ struct {
 	__uint(value_size, 4);
 } programs SEC(".maps");
 
+/* The number of flows in a batch. It must match Driver.java. */
+#define TOGETHER 2048
+
+struct source {
+	__be32 address; /* an IPv4 address, or the last word of an IPv6 address */
+	__be16 port;
+	__u16 pad;
+};
+
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, TOGETHER);
+	__type(key, __u32);
+	__type(value, struct source);
+} sources SEC(".maps");
+
+/* Copies the current flow's source from the packet to the map, or the other way. Returns 0 on failure. */
+static __always_inline int copy_source(const struct plan *plan, const struct xdp_md *context, int to_packet)
+{
+	void *data = (void *)(long)context->data, *end = (void *)(long)context->data_end;
+	__u32 slot = plan->sequence % TOGETHER, address_at = plan->address_at, port_at = plan->port_at;
+	struct source *source = bpf_map_lookup_elem(&sources, &slot);
+	__be32 *address;
+	__be16 *port;
+
+	if (!source || address_at > FRAME_BYTES || port_at > FRAME_BYTES)
+		return 0;
+	address = data + address_at;
+	port = data + port_at;
+	if ((void *)(address + 1) > end || (void *)(port + 1) > end)
+		return 0;
+	if (to_packet) {
+		*address = source->address;
+		*port = source->port;
+	} else {
+		source->address = *address;
+		source->port = *port;
+	}
+	return 1;
+}
+
 SEC("xdp.frags")
 int drive(struct xdp_md *context)
 {
@@ -32,10 +73,13 @@ int drive(struct xdp_md *context)
 		return XDP_ABORTED;
 	/*
 	 * A translation between IPv4 and IPv6 moves the start of the packet. Move it back for every program, so that
-	 * the baseline includes the cost of this call too.
+	 * the baseline includes the cost of this call too. A tail call does not return, so a flow's source is recorded
+	 * in the next run, when the buffer still holds the forwarded packet.
 	 */
 	if (!bpf_xdp_adjust_head(context, (int)(context->data_end - context->data) - FRAME_BYTES) &&
-	    plan_write(plan, context, FRAME_WORDS, &client))
+	    (plan->sources != SOURCES_RECORD || copy_source(plan, context, 0)) &&
+	    plan_write(plan, context, FRAME_WORDS, &client) &&
+	    (plan->sources != SOURCES_REPLY || copy_source(plan, context, 1)))
 		bpf_tail_call(context, &programs, plan->program);
 	plan->failed++;
 	return XDP_ABORTED;

@@ -23,6 +23,13 @@ enum pick {
 	PICK_SEQUENCE = 2, /* use the flows in order */
 };
 
+/* What driver.bpf.c does with the source address and port that the measured program chose for each flow. */
+enum sources {
+	SOURCES_IGNORE = 0,
+	SOURCES_RECORD = 1, /* read them from the forwarded packet */
+	SOURCES_REPLY = 2, /* send the frame to them instead of the client */
+};
+
 struct plan {
 	__u64 frame[FRAME_WORDS];
 	__u64 answer[FRAME_WORDS]; /* a reply of the same flow, sent after each frame */
@@ -38,6 +45,8 @@ struct plan {
 	__u32 client; /* the last word of flow 0's client address, in host order */
 	/* The number of the last frame's flow. The bit PLAN_ANSWERS is set if the reply to that frame is sent next. */
 	__u32 flow;
+	__u32 sources; /* enum sources */
+	__u32 pad;
 	__u64 random;
 	__u64 sequence;
 	__u64 failed; /* counts the packets for which the tail call or the header write failed */

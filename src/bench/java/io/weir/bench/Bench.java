@@ -93,6 +93,7 @@ public final class Bench {
                 new Forwarding(),
                 new Http(),
                 new FullNat(),
+                new Handshakes(),
                 new CrossFamily(),
                 new DirectReturn(),
                 new Pools(),

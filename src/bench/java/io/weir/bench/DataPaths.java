@@ -120,14 +120,8 @@ record DataPaths(Checkout own, Checkout other) implements Part {
                 node -> forward(node, net, List.of(node.fromClient(datagram)), Driver.Pick.RANDOM, UDP_FLOWS));
         driver.goOnFrom(FLOWS);
         Frame syn = Frame.toVip(net, Frame.SYN, 1, 0);
-        Frame synAck = Frame.fromTarget(net, Frame.SYN | Frame.ACK, 1000, 2);
-        if (mode == Mode.NAT) {
-            pair.compare(
-                    name + "a packet of a handshake",
-                    node -> open(
-                            node,
-                            net,
-                            List.of(node.fromClient(syn), node.fromTarget(synAck), node.fromClient(request))));
+        if (mode != Mode.DSR) {
+            pair.compare(name + "a packet of a handshake", node -> open(node, net, node.handshake(net)));
         }
         pair.compare(name + "SYN", node -> open(node, net, List.of(node.fromClient(syn))));
     }

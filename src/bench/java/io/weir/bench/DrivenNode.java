@@ -31,6 +31,7 @@ final class DrivenNode implements AutoCloseable {
     private static final int TC_REDIRECT = 7;
 
     private final Mode mode;
+    private final boolean sendsHeader;
     private final int slot;
     private final Driver driver;
     private final Router router;
@@ -43,7 +44,13 @@ final class DrivenNode implements AutoCloseable {
 
     /** @param slot the index of the node's program in the driver; must be unique */
     DrivenNode(Checkout checkout, Mode mode, Driver driver, int slot) throws Exception {
+        this(checkout, mode, false, driver, slot);
+    }
+
+    /** @param sendsHeader whether the node sends a PROXY header of version 2. It then serves only TCP */
+    DrivenNode(Checkout checkout, Mode mode, boolean sendsHeader, Driver driver, int slot) throws Exception {
         this.mode = mode;
+        this.sendsHeader = sendsHeader;
         this.slot = slot;
         this.driver = driver;
         this.router = new Router("driven" + slot);
@@ -90,14 +97,16 @@ final class DrivenNode implements AutoCloseable {
     private String proxy(Addresses net) {
         String sources = sources(net).collect(Collectors.joining("\" \"", ":source-addresses [\"", "\"]"));
         return """
-                {:name "v%d" :listen {:interfaces ["%s"] :address "%s" :port %d :protocols [:tcp :udp]}
-                 :mode :%s %s :default-target {:ip "%s" :port %d}}
+                {:name "v%d" :listen {:interfaces ["%s"] :address "%s" :port %d :protocols [%s]}
+                 :mode :%s %s %s :default-target {:ip "%s" :port %d}}
                 """.formatted(
                         net.family(),
                         Router.CLIENT_SIDE,
                         IpAddress.ofBytes(net.vip()),
                         Addresses.VIP_PORT,
+                        sendsHeader ? ":tcp" : ":tcp :udp",
                         mode.name().toLowerCase(Locale.ROOT).replace('_', '-'),
+                        sendsHeader ? ":proxy-protocol :v2" : "",
                         mode == Mode.FULL_NAT ? sources : "",
                         IpAddress.ofBytes(net.target()),
                         mode == Mode.DSR ? Addresses.VIP_PORT : Addresses.TARGET_PORT);
@@ -130,6 +139,71 @@ final class DrivenNode implements AutoCloseable {
             }
             return fromTarget(new Frame(replyTo(forwarded, Frame.fromTarget(net, Frame.ACK, 1001, 2), net), 6, 10));
         });
+    }
+
+    /** Returns the three packets of a handshake in NAT or full NAT, for {@link #measure}. */
+    List<Driver.Step> handshake(Addresses net) {
+        Driver.Step syn = fromClient(Frame.toVip(net, Frame.SYN, 1, 0));
+        Driver.Step ack = fromClient(Frame.toVip(net, Frame.ACK, 2, 1001));
+        // The driver replaces only the last word of an address, so the reply needs the prefix of the source addresses.
+        byte[] source = mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
+        Addresses seen = new Addresses(net.family(), source, net.vip(), net.target());
+        Driver.Step synAck = fromTarget(Frame.fromTarget(seen, Frame.SYN | Frame.ACK, 1000, 2));
+        return List.of(syn.with(Driver.Sources.RECORD), synAck.with(Driver.Sources.REPLY), ack);
+    }
+
+    /**
+     * Opens the connections with the numbers from {@code first} on, and returns the median nanoseconds of a handshake.
+     * Each packet is a system call of its own, so that TC can get the packets that XDP passes. The result therefore
+     * includes reading the clock, and is useful only for comparisons.
+     */
+    double measureSingleHandshakes(Addresses net, int first, int flows) throws Exception {
+        Frame syn = Frame.toVip(net, Frame.SYN, 1, 0).withoutPayload(net);
+        Frame ack = Frame.toVip(net, Frame.ACK, 2, 1001).withoutPayload(net);
+        Frame headerAck = Frame.fromTarget(net, Frame.ACK, 1001, 2).withoutPayload(net);
+        return router.inside(Router.BALANCER, () -> {
+            double[] nanos = new double[flows];
+            for (int i = 0; i < flows; i++) {
+                Forwarded opening = forward(ofFlow(syn, net, first + i), clientSide);
+                // The node lowers the SYN's sequence number to make room for a header.
+                long sequence = ByteBuffer.wrap(opening.packet()).getInt(syn.portAt() + 4);
+                Frame synAck = Frame.fromTarget(net, Frame.SYN | Frame.ACK, 1000, sequence + 1).withoutPayload(net);
+                nanos[i] = opening.nanos()
+                        + forward(replyTo(opening.packet(), synAck, net), serverSide).nanos()
+                        + forward(ofFlow(ack, net, first + i), clientSide).nanos();
+                if (sendsHeader) {
+                    nanos[i] += forward(replyTo(opening.packet(), headerAck, net), serverSide).nanos();
+                }
+            }
+            return new Samples(nanos).median();
+        });
+    }
+
+    /** A packet as the node sends it, and the time that the node's programs took for it. */
+    private record Forwarded(byte[] packet, int nanos) {}
+
+    private Forwarded forward(byte[] frame, int interfaceIndex) {
+        TestRun.Result xdp = TestRun.xdp(frame, interfaceIndex).on(program);
+        if (xdp.action() == Packets.XDP_REDIRECT) {
+            return new Forwarded(xdp.packet(), xdp.nanos());
+        }
+        if (xdp.action() != Packets.XDP_PASS) {
+            throw new IllegalStateException("a packet of a handshake got the XDP action " + xdp.action());
+        }
+        TestRun.Result tc = TestRun.skb(xdp.packet(), interfaceIndex, interfaceIndex).on(tcProgram);
+        if (tc.action() != TC_REDIRECT) {
+            throw new IllegalStateException("a packet of a handshake got the TC action " + tc.action());
+        }
+        return new Forwarded(tc.packet(), xdp.nanos() + tc.nanos());
+    }
+
+    /** Fails unless the node has this many established connections. That shows that the handshakes were completed. */
+    void requireEstablished(int connections) {
+        String command = "connections --state established --limit " + connections + " --pin-path " + node.pins();
+        String count = router.in(Router.BALANCER, node.checkout().command(command) + " | grep -c ^tcp || true").strip();
+        if (!count.equals(Integer.toString(connections))) {
+            throw new IllegalStateException(count + " of " + connections + " handshakes were completed");
+        }
     }
 
     /** Opens the UDP flows with the numbers from 0 to {@code flows - 1}, and answers their first datagrams. */

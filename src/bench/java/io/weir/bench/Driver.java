@@ -28,12 +28,21 @@ final class Driver implements AutoCloseable {
         SEQUENCE
     }
 
+    /** What a step does with the source address and port that the measured program chose for each flow. */
+    enum Sources {
+        IGNORE,
+        /** Records them from the forwarded packet, which must keep its address family. */
+        RECORD,
+        /** Sends the frame to the recorded source instead of the client. */
+        REPLY
+    }
+
     /**
      * The number of flows in a batch. All flows of a batch send their first packet, then their second, and so on. Each
      * batch has a fixed overhead of some milliseconds, so large batches are more efficient. However, a batch that is
-     * too large overflows the buckets of the flow table.
+     * too large overflows the buckets of the flow table. It must match driver.bpf.c.
      */
-    private static final int TOGETHER = 2048;
+    static final int TOGETHER = 2048;
 
     /**
      * One packet that every flow sends.
@@ -41,9 +50,13 @@ final class Driver implements AutoCloseable {
      * @param answer an optional reply, which is injected after each request
      * @param interfaceIndex the interface on which the packets arrive, in the calling thread's namespace
      */
-    record Step(Frame frame, Optional<Frame> answer, int interfaceIndex) {
+    record Step(Frame frame, Optional<Frame> answer, int interfaceIndex, Sources sources) {
         Step(Frame frame, int interfaceIndex) {
-            this(frame, Optional.empty(), interfaceIndex);
+            this(frame, Optional.empty(), interfaceIndex, Sources.IGNORE);
+        }
+
+        Step with(Sources use) {
+            return new Step(frame, answer, interfaceIndex, use);
         }
     }
 
@@ -120,7 +133,8 @@ final class Driver implements AutoCloseable {
             long first = plan.get("sequence");
             for (Step step : wanted.steps()) {
                 plan.set("sequence", first);
-                nanos += take(step, TOGETHER, action);
+                // Each run records the source of the previous flow, so the last flow needs one more run.
+                nanos += take(step, step.sources() == Sources.RECORD ? TOGETHER + 1 : TOGETHER, action);
             }
         }
         return nanos / (rounds * wanted.steps().size());
@@ -131,6 +145,7 @@ final class Driver implements AutoCloseable {
         plan.set("address_at", step.frame().addressAt());
         plan.set("port_at", step.frame().portAt());
         plan.set("flow", 0);
+        plan.set("sources", step.sources().ordinal());
         step.answer().ifPresent(answer -> plan.put("answer", answer.bytes()));
         plan.set("answer_address_at", step.answer().map(Frame::addressAt).orElse(0));
         plan.set("answer_port_at", step.answer().map(Frame::portAt).orElse(0));

@@ -1,6 +1,7 @@
 package io.weir.bench;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /**
  * A template Ethernet frame. The generator patches the client's address and port into it for each flow.
@@ -18,6 +19,7 @@ record Frame(byte[] bytes, int addressAt, int portAt) {
     static final int BYTES = 80;
 
     private static final int ETHERNET = 14;
+    private static final int TCP_BYTES = 20;
     private static final int TCP = 6;
     private static final int UDP = 17;
 
@@ -64,6 +66,21 @@ record Frame(byte[] bytes, int addressAt, int portAt) {
             frame.putShort(header + 6, transportChecksum(frame, net, header, UDP));
         }
         return placed(frame, net, toOther, header);
+    }
+
+    /** Returns this TCP segment without the zeros that fill the template as its payload. */
+    Frame withoutPayload(Addresses net) {
+        int header = ETHERNET + (net.v4() ? 20 : 40);
+        ByteBuffer frame = ByteBuffer.wrap(Arrays.copyOf(bytes, header + TCP_BYTES));
+        if (net.v4()) {
+            frame.putShort(ETHERNET + 2, (short) (frame.capacity() - ETHERNET)).putShort(ETHERNET + 10, (short) 0);
+            frame.putShort(ETHERNET + 10, fold(sum(frame, ETHERNET, header)));
+        } else {
+            frame.putShort(ETHERNET + 4, (short) TCP_BYTES);
+        }
+        frame.putShort(header + 16, (short) 0);
+        frame.putShort(header + 16, transportChecksum(frame, net, header, TCP));
+        return new Frame(frame.array(), addressAt, portAt);
     }
 
     Frame withMacs(byte[] destination, byte[] source) {

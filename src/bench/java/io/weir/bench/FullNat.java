@@ -85,7 +85,7 @@ final class FullNat implements Part {
                                             () -> fullFlows.age(net)));
                     String name = "established, " + (net.v4() ? "v4, " : "v6, ") + way.text + ", " + flows + " flows";
                     Row row = new Turns(driver, effort).take(name, turns, Packets.XDP_REDIRECT);
-                    double most = !isReply ? 1.15 : flows == 1 << 10 ? 1.3 : 1.7;
+                    double most = isReply ? 1.2 : 1.15;
                     rows.accept(row.with(Goal.atMost("full NAT / nat", row.ratio(FULL, NAT), most)));
                 }
             }
@@ -136,7 +136,7 @@ final class FullNat implements Part {
                         addresses,
                         effort,
                         address -> load.run(address, Http.WITH_HEADER, effort.loadSeconds(), "-H 'Connection: close'"));
-                rows.accept(fresh.with(Goal.atLeast("weir XDP / HAProxy", fresh.ratio(WEIR, HAPROXY), 1.4)));
+                rows.accept(fresh.with(Goal.atLeast("weir XDP / HAProxy", fresh.ratio(WEIR, HAPROXY), 1.5)));
             }
         } finally {
             Http.delete(files);

@@ -170,7 +170,7 @@ final class Packets implements Part {
             return switch (this) {
                 case TO_TARGET -> new Driver.Step(forward, clients);
                 case TO_CLIENT -> new Driver.Step(back, Router.index(Router.SERVER_SIDE));
-                case BOTH -> new Driver.Step(forward, Optional.of(back), clients);
+                case BOTH -> new Driver.Step(forward, Optional.of(back), clients, Driver.Sources.IGNORE);
             };
         }
     }

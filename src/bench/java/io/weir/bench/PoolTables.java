@@ -54,10 +54,11 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         }
     }
 
-    void write(Key key) {
+    /** Writes a TCP listener with this option, in NAT or full NAT. */
+    void write(Key key, Mode mode) {
         try (Arena arena = Arena.ofConfined()) {
             targets();
-            listener(key, arena);
+            listener(key, mode, arena);
             switch (key) {
                 case MAX_CONNECTIONS -> limits();
                 case STORED -> store();
@@ -73,18 +74,24 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         targets();
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
-            int flags = Flag.HAS_VIP.bit() | (mode == Mode.DSR ? Flag.DSR.bit() : 0);
-            if (mode == Mode.FULL_NAT) {
-                flags |= Flag.FULL_NAT.bit();
-                tables.addSources(NET, SOURCES);
-                ServiceAbi.Service.SOURCE_COUNTS.set(service, 0, SOURCES);
-                IntStream.range(0, SOURCES).forEach(n -> ServiceAbi.Service.SOURCES.set(service, n, 1 + n));
-            }
+            int flags = prepare(mode, service);
             ServiceAbi.Service.FLAGS.set(service, flags);
             tables.writeService(NET, WeirTables.TCP, service);
             ServiceAbi.Service.FLAGS.set(service, flags | Flag.PER_DATAGRAM.bit());
             tables.writeService(NET, WeirTables.UDP, service);
         }
+    }
+
+    /** Gives a listener the source addresses that its mode needs, and returns the mode's flags. */
+    private int prepare(Mode mode, MemorySegment service) {
+        int flags = Flag.HAS_VIP.bit() | (mode == Mode.DSR ? Flag.DSR.bit() : 0);
+        if (mode == Mode.FULL_NAT) {
+            flags |= Flag.FULL_NAT.bit();
+            tables.addSources(NET, SOURCES);
+            ServiceAbi.Service.SOURCE_COUNTS.set(service, 0, SOURCES);
+            IntStream.range(0, SOURCES).forEach(n -> ServiceAbi.Service.SOURCES.set(service, n, 1 + n));
+        }
+        return flags;
     }
 
     private void targets() {
@@ -104,9 +111,9 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         }
     }
 
-    private void listener(Key key, Arena arena) {
+    private void listener(Key key, Mode mode, Arena arena) {
         MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
-        ServiceAbi.Service.FLAGS.set(service, Flag.HAS_VIP.bit() | key.flags);
+        ServiceAbi.Service.FLAGS.set(service, prepare(mode, service) | key.flags);
         ServiceAbi.Service.RETRIES.set(service, key == Key.RETRIES ? 2 : 0);
         if (key == Key.STORED) {
             MemorySegment options = ServiceAbi.Service.OPTIONS.slice(service, 0);

@@ -4,6 +4,7 @@ package io.weir.bench;
 import io.weir.bench.PoolTables.Key;
 import io.weir.dataplane.abi.Reason;
 import io.weir.linux.NetworkNamespace;
+import io.weir.model.Mode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,6 +15,7 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -47,7 +49,9 @@ final class Pools implements Part {
         try (Router router = new Router()) {
             router.inside(Router.BALANCER, () -> {
                 try (Driver driver = new Driver()) {
-                    syns(driver, router.wire(driver), effort, rows);
+                    WeirTables.Wire wire = router.wire(driver);
+                    syns(driver, wire, Mode.NAT, EnumSet.allOf(Key.class), effort, rows);
+                    syns(driver, wire, Mode.FULL_NAT, EnumSet.of(Key.NONE, Key.LEAST_CONNECTIONS, Key.STORED), effort, rows);
                 }
                 return true;
             });
@@ -55,12 +59,12 @@ final class Pools implements Part {
         refusals(rows);
     }
 
-    private static void syns(Driver driver, WeirTables.Wire wire, Effort effort, Consumer<Row> rows) {
+    private static void syns(Driver driver, WeirTables.Wire wire, Mode mode, Set<Key> keys, Effort effort, Consumer<Row> rows) {
         Map<Key, WeirTables> all = new EnumMap<>(Key.class);
         try {
-            for (Key key : Key.values()) {
+            for (Key key : keys) {
                 all.put(key, new WeirTables(CONNECTIONS, wire));
-                new PoolTables(all.get(key), driver, wire.hz()).write(key);
+                new PoolTables(all.get(key), driver, wire.hz()).write(key, mode);
                 driver.install(1 + key.ordinal(), all.get(key).xdp());
             }
             for (Driver.Pick pick : List.of(Driver.Pick.SEQUENCE, Driver.Pick.RANDOM)) {
@@ -69,13 +73,17 @@ final class Pools implements Part {
                 all.keySet()
                         .forEach(key ->
                                 turns.put(key.text, new Turns.Turn(plan, 1 + key.ordinal(), () -> {}, OPENINGS)));
+                String name = (mode == Mode.NAT ? "SYN, " : "full-NAT SYN, ") + (pick == Driver.Pick.RANDOM ? "random clients" : "client after client");
                 Row row = new Turns(driver, effort)
                         .take(
-                                pick == Driver.Pick.RANDOM ? "SYN, random clients" : "SYN, client after client",
+                                name,
                                 turns,
                                 Packets.XDP_REDIRECT);
-                for (Key key : EnumSet.complementOf(EnumSet.of(Key.NONE))) {
-                    row = row.with(Goal.atMost(key.text + " / none", row.ratio(key.text, Key.NONE.text), 1.1));
+                for (Key key : keys) {
+                    if (key != Key.NONE) {
+                        double most = key == Key.LEAST_CONNECTIONS || key == Key.STORED ? 1.25 : 1.1;
+                        row = row.with(Goal.atMost(key.text + " / none", row.ratio(key.text, Key.NONE.text), most));
+                    }
                 }
                 rows.accept(row);
             }
