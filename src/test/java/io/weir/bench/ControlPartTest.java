@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.PrimitiveIterator;
+import java.util.stream.DoubleStream;
+import org.junit.jupiter.api.Test;
+
+class ControlPartTest {
+
+    private static final Checkout RELEASE = new Checkout(Path.of("release"), "dce33878");
+    private static final Checkout REVISION = new Checkout(Path.of("revision"), "0123abcd");
+    private static final double FAILS = Double.NaN;
+
+    @Test
+    void the_programs_alternate_and_the_goal_is_the_median_ratio_of_the_rounds() throws Exception {
+        // The turns: own, other; other, own; own, other.
+        Row row = against(RELEASE, 3, 1, 4, 10, 4, 9, 10);
+
+        assertThat(row.of("weir").values()).containsExactly(1, 4, 9);
+        assertThat(row.of("dce33878").values()).containsExactly(4, 10, 10);
+        assertThat(row.note()).isEqualTo("ratio 0.40, 0.25 to 0.90");
+        assertThat(row.goals()).containsExactly(Goal.atMost("weir / dce33878", 0.4, 0.5));
+    }
+
+    @Test
+    void a_revision_that_is_not_the_release_gets_a_ratio_but_no_goal() throws Exception {
+        Row row = against(REVISION, 1, 1, 4);
+
+        assertThat(row.note()).isEqualTo("ratio 0.25, 0.25 to 0.25");
+        assertThat(row.goals()).isEmpty();
+    }
+
+    @Test
+    void a_failure_of_the_other_program_fails_the_part_only_if_it_is_the_release() throws Exception {
+        Row row = against(REVISION, 2, 1, FAILS, 2);
+
+        assertThat(row.values()).containsOnlyKeys("weir");
+        assertThat(row.note()).endsWith("0123abcd failed: too large");
+        assertThatThrownBy(() -> against(RELEASE, 1, 1, FAILS)).hasMessage("dce33878 failed: too large");
+    }
+
+    @Test
+    void only_a_size_that_is_ten_times_another_gets_the_goal_for_growth() throws Exception {
+        List<Row> rows = run(Optional.empty(), List.of(1, 16, 160), 1, 2, 26);
+
+        assertThat(rows)
+                .map(Row::goals)
+                .containsExactly(List.of(), List.of(), List.of(Goal.atMost("weir / a tenth of the size", 13, 12)));
+    }
+
+    private static Row against(Checkout other, int rounds, double... seconds) throws Exception {
+        return run(Optional.of(new ControlPart.Other(other, rounds)), List.of(1), seconds)
+                .getFirst();
+    }
+
+    private static List<Row> run(Optional<ControlPart.Other> other, List<Integer> sizes, double... seconds)
+            throws Exception {
+        List<Row> rows = new ArrayList<>();
+        new ControlPart(new Scripted(sizes, DoubleStream.of(seconds).iterator()), other, OptionalInt.empty())
+                .run(Effort.SHORT, rows::add);
+        return rows;
+    }
+
+    /** A benchmark that returns given times, one in each turn. */
+    private record Scripted(List<Integer> sizes, PrimitiveIterator.OfDouble seconds) implements ControlBenchmark {
+
+        @Override
+        public String name() {
+            return "scripted";
+        }
+
+        @Override
+        public String method() {
+            return "";
+        }
+
+        @Override
+        public List<Integer> sizes(Effort effort) {
+            return sizes;
+        }
+
+        @Override
+        public String describe(int size) {
+            return Integer.toString(size);
+        }
+
+        @Override
+        public List<Row> measure(Checkout checkout, int size, Effort effort) {
+            double next = seconds.nextDouble();
+            if (Double.isNaN(next)) {
+                throw new IllegalStateException("too large");
+            }
+            return List.of(Row.of("work", "s", WEIR, next));
+        }
+
+        @Override
+        public OptionalDouble limit(String row, int size) {
+            return OptionalDouble.of(0.5);
+        }
+    }
+}
