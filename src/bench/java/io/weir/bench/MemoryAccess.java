@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.bench;
 
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.weir.linux.NativeFunction;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.management.ManagementFactory;
@@ -11,13 +14,24 @@ import java.lang.management.ThreadMXBean;
 /**
  * The time of one read from main memory whose address depends on the previous read. This is the machine's limit for a
  * lookup in a large table. Goals that have neither a peer nor a release to compare with are multiples of it.
+ *
+ * @param hugePages false if the kernel gave no huge pages. The time then includes page walks, which in a virtual machine
+ *     can double it, and the goals are too easy
  */
-record MemoryAccess(double nanos) {
+record MemoryAccess(double nanos, boolean hugePages) {
 
     private static final int LINE_BYTES = 64;
 
     /** 256 MB, which is far more than the caches hold. */
     private static final int LINES = 1 << 22;
+
+    private static final int HUGE_PAGE_BYTES = 2 << 20;
+
+    /** Moves a range into huge pages at once, whatever the host's setting for them is. It exists since Linux 6.1. */
+    private static final int MADV_COLLAPSE = 25;
+
+    private static final NativeFunction MADVISE =
+            NativeFunction.libc("madvise", JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
 
     private static final int READS = 100_000;
     private static final int ROUNDS = 9;
@@ -25,12 +39,13 @@ record MemoryAccess(double nanos) {
     /** Measures the access. Call this right after the figure that it is for, because a shared machine changes its speed. */
     static MemoryAccess measure() {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment memory = arena.allocate((long) LINES * LINE_BYTES, LINE_BYTES);
+            MemorySegment memory = arena.allocate((long) LINES * LINE_BYTES, HUGE_PAGE_BYTES);
             for (long line = 0; line < LINES; line++) {
                 // A linear congruential generator with a full period links all lines into one cycle without a stride.
                 long next = (line * 1_664_525 + 1_013_904_223) % LINES;
                 memory.set(JAVA_LONG, line * LINE_BYTES, next * LINE_BYTES);
             }
+            boolean hugePages = MADVISE.callErrno(memory, memory.byteSize(), MADV_COLLAPSE) == 0;
             double[] nanos = new double[ROUNDS];
             ThreadMXBean threads = ManagementFactory.getThreadMXBean();
             long at = 0;
@@ -41,7 +56,7 @@ record MemoryAccess(double nanos) {
                 nanos[round] = (double) (threads.getCurrentThreadCpuTime() - start) / READS;
             }
             // The fastest round is the limit. The first rounds also include the JVM's interpreter.
-            return new MemoryAccess(new Samples(nanos).min());
+            return new MemoryAccess(new Samples(nanos).min(), hugePages);
         }
     }
 
@@ -55,7 +70,8 @@ record MemoryAccess(double nanos) {
 
     /** Returns the goal that a time in nanoseconds is at most that of {@code accesses} memory accesses. */
     Goal atMost(String what, double measuredNanos, double accesses) {
-        return Goal.atMost(what + " / memory access (" + Numbers.text(nanos) + " ns)", measuredNanos / nanos, accesses);
+        String access = Numbers.text(nanos) + (hugePages ? " ns" : " ns, without huge pages");
+        return Goal.atMost(what + " / memory access (" + access + ")", measuredNanos / nanos, accesses);
     }
 
     /** Like {@link #atMost}, for a time in milliseconds. */
