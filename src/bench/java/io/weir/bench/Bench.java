@@ -114,11 +114,13 @@ public final class Bench {
         List<Part> wanted = new ArrayList<>(controlParts(options, Optional.empty()));
         List<String> words = options.rest();
         if (!known.containsAll(words)) {
-            throw new Options.Usage(
-                    "PART is one of " + String.join(", ", known) + ", " + controlNames() + ", " + ControlPart.ALL + "; failover alone takes " + FailoverOptions.USAGE);
+            throw new Options.Usage("PART is one of " + String.join(", ", known) + ", " + controlNames() + ", "
+                    + ControlPart.ALL + "; failover alone takes " + FailoverOptions.USAGE);
         }
         boolean all = words.isEmpty() && wanted.isEmpty();
-        parts.stream().filter(part -> all ? !part.byHand() : words.contains(part.name())).forEach(wanted::add);
+        parts.stream()
+                .filter(part -> all ? !part.byHand() : words.contains(part.name()))
+                .forEach(wanted::add);
         if (all) {
             CONTROL.forEach(benchmark -> wanted.add(new ControlPart(benchmark, Optional.empty(), OptionalInt.empty())));
         }

@@ -39,7 +39,8 @@ final class BenchObject implements AutoCloseable {
     }
 
     /** Loads a BPF object from the bytes of its file. */
-    static BenchObject load(String name, byte[] elf, Map<String, Integer> sizes, Map<String, BpfMap> shared, String... programs) {
+    static BenchObject load(
+            String name, byte[] elf, Map<String, Integer> sizes, Map<String, BpfMap> shared, String... programs) {
         BenchObject loaded = new BenchObject(elf);
         try (BpfObject object = BpfObject.open(name, elf)) {
             sizes.forEach((map, entries) -> object.map(map).maxEntries(entries));

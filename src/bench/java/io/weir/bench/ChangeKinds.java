@@ -48,8 +48,12 @@ final class ChangeKinds {
         String main = "proxies/" + LargeConfig.MAIN;
         String declared = "health/" + LargeConfig.MAIN + "/" + JavaChanges.DECLARED;
         List<IntFunction<Call>> actions = List.of(
-                calls(put(main + "/targets", changes.weights.getFirst()), put(main + "/targets", changes.weights.getLast())),
-                calls(put(main + "/targets", changes.targets.getFirst()), put(main + "/targets", changes.targets.getLast())),
+                calls(
+                        put(main + "/targets", changes.weights.getFirst()),
+                        put(main + "/targets", changes.weights.getLast())),
+                calls(
+                        put(main + "/targets", changes.targets.getFirst()),
+                        put(main + "/targets", changes.targets.getLast())),
                 calls(
                         delete(main + "/routes/"
                                 + URLEncoder.encode(changes.route.source().text(), StandardCharsets.UTF_8)),
@@ -63,7 +67,9 @@ final class ChangeKinds {
                 calls(
                         new Call("PUT", declared, json(Map.of("status", "unhealthy"))),
                         new Call("PUT", declared, json(Map.of("status", "auto")))),
-                calls(new Call("POST", "proxies", json(ConfigTree.of(changes.extra))), delete("proxies/" + changes.extra.name())));
+                calls(
+                        new Call("POST", "proxies", json(ConfigTree.of(changes.extra))),
+                        delete("proxies/" + changes.extra.name())));
         return kinds(witness, actions);
     }
 

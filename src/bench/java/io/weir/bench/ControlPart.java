@@ -126,8 +126,8 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
             Checkout checkout = other.orElseThrow().checkout();
             values.put(checkout.name(), allSamples(theirs));
             Samples ratios = medians(ours).with(medians(theirs), (mine, its) -> mine / its);
-            comparison = String.format(
-                    Locale.ROOT, "ratio %.2f, %.2f to %.2f", ratios.median(), ratios.min(), ratios.max());
+            comparison =
+                    String.format(Locale.ROOT, "ratio %.2f, %.2f to %.2f", ratios.median(), ratios.min(), ratios.max());
             if (limit.isPresent() && benchmark.release().isIn(checkout)) {
                 goals.add(Goal.atMost("weir / " + benchmark.release().commit(), ratios.median(), limit.getAsDouble()));
             }

@@ -146,7 +146,8 @@ final class DrivenNode implements AutoCloseable {
         Driver.Step syn = fromClient(Frame.toVip(net, Frame.SYN, 1, 0));
         Driver.Step ack = fromClient(Frame.toVip(net, Frame.ACK, 2, 1001));
         // The driver replaces only the last word of an address, so the reply needs the prefix of the source addresses.
-        byte[] source = mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
+        byte[] source =
+                mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
         Addresses seen = new Addresses(net.family(), source, net.vip(), net.target());
         Driver.Step synAck = fromTarget(Frame.fromTarget(seen, Frame.SYN | Frame.ACK, 1000, 2));
         return List.of(syn.with(Driver.Sources.RECORD), synAck.with(Driver.Sources.REPLY), ack);
@@ -167,12 +168,15 @@ final class DrivenNode implements AutoCloseable {
                 Forwarded opening = forward(ofFlow(syn, net, first + i), clientSide);
                 // The node lowers the SYN's sequence number to make room for a header.
                 long sequence = ByteBuffer.wrap(opening.packet()).getInt(syn.portAt() + 4);
-                Frame synAck = Frame.fromTarget(net, Frame.SYN | Frame.ACK, 1000, sequence + 1).withoutPayload(net);
+                Frame synAck = Frame.fromTarget(net, Frame.SYN | Frame.ACK, 1000, sequence + 1)
+                        .withoutPayload(net);
                 nanos[i] = opening.nanos()
-                        + forward(replyTo(opening.packet(), synAck, net), serverSide).nanos()
+                        + forward(replyTo(opening.packet(), synAck, net), serverSide)
+                                .nanos()
                         + forward(ofFlow(ack, net, first + i), clientSide).nanos();
                 if (sendsHeader) {
-                    nanos[i] += forward(replyTo(opening.packet(), headerAck, net), serverSide).nanos();
+                    nanos[i] += forward(replyTo(opening.packet(), headerAck, net), serverSide)
+                            .nanos();
                 }
             }
             return new Samples(nanos).median();
@@ -190,7 +194,8 @@ final class DrivenNode implements AutoCloseable {
         if (xdp.action() != Packets.XDP_PASS) {
             throw new IllegalStateException("a packet of a handshake got the XDP action " + xdp.action());
         }
-        TestRun.Result tc = TestRun.skb(xdp.packet(), interfaceIndex, interfaceIndex).on(tcProgram);
+        TestRun.Result tc =
+                TestRun.skb(xdp.packet(), interfaceIndex, interfaceIndex).on(tcProgram);
         if (tc.action() != TC_REDIRECT) {
             throw new IllegalStateException("a packet of a handshake got the TC action " + tc.action());
         }
@@ -200,7 +205,8 @@ final class DrivenNode implements AutoCloseable {
     /** Fails unless the node has this many established connections. That shows that the handshakes were completed. */
     void requireEstablished(int connections) {
         String command = "connections --state established --limit " + connections + " --pin-path " + node.pins();
-        String count = router.in(Router.BALANCER, node.checkout().command(command) + " | grep -c ^tcp || true").strip();
+        String count = router.in(Router.BALANCER, node.checkout().command(command) + " | grep -c ^tcp || true")
+                .strip();
         if (!count.equals(Integer.toString(connections))) {
             throw new IllegalStateException(count + " of " + connections + " handshakes were completed");
         }

@@ -48,14 +48,26 @@ final class Handshakes implements Part {
             int singles = rounds * SINGLE_FLOWS;
             for (Addresses net : families) {
                 driver.goOnFrom(singles); // the lower flow numbers are for the single handshakes
-                Row row = inTurns("in batches, v" + net.family(), Map.of(NAT, nat, FULL, full), rounds,
+                Row row = inTurns(
+                        "in batches, v" + net.family(),
+                        Map.of(NAT, nat, FULL, full),
+                        rounds,
                         (node, _) -> PACKETS * batch(node, net));
                 rows.accept(row.with(Goal.atMost(FULL + " / " + NAT, row.ratio(FULL, NAT), 1.4)));
             }
             for (Addresses net : families) {
-                Row row = inTurns("one by one, v" + net.family(), Map.of(NAT, nat, FULL, full, HEADER, header), rounds,
+                Row row = inTurns(
+                        "one by one, v" + net.family(),
+                        Map.of(NAT, nat, FULL, full, HEADER, header),
+                        rounds,
                         (node, round) -> node.measureSingleHandshakes(net, round * SINGLE_FLOWS, SINGLE_FLOWS));
-                rows.accept(row.noting("%s / %s %s, %s / %2$s %s".formatted(FULL, NAT, Numbers.text(row.ratio(FULL, NAT)), HEADER, Numbers.text(row.ratio(HEADER, NAT)))));
+                rows.accept(row.noting("%s / %s %s, %s / %2$s %s"
+                        .formatted(
+                                FULL,
+                                NAT,
+                                Numbers.text(row.ratio(FULL, NAT)),
+                                HEADER,
+                                Numbers.text(row.ratio(HEADER, NAT)))));
             }
             for (DrivenNode node : List.of(nat, full)) {
                 node.requireEstablished(families.size() * (singles + rounds * Driver.TOGETHER));
@@ -66,7 +78,13 @@ final class Handshakes implements Part {
 
     /** Returns the nanoseconds per packet in one batch of handshakes. */
     private static double batch(DrivenNode node, Addresses net) throws Exception {
-        return node.measure(net, node.handshake(net), Driver.Pick.SEQUENCE, 1L << 32, PACKETS * Driver.TOGETHER, Packets.XDP_REDIRECT);
+        return node.measure(
+                net,
+                node.handshake(net),
+                Driver.Pick.SEQUENCE,
+                1L << 32,
+                PACKETS * Driver.TOGETHER,
+                Packets.XDP_REDIRECT);
     }
 
     private static Row inTurns(String name, Map<String, DrivenNode> nodes, int rounds, Turn turn) throws Exception {

@@ -55,7 +55,8 @@ final class JavaApi implements ControlBenchmark {
                 String output = Run.command(command(checkout, namespace, pins, proxies, effort));
                 return rows(output.lines()
                         .filter(line -> line.startsWith(JavaChanges.RESULT))
-                        .flatMap(line -> Arrays.stream(line.substring(JavaChanges.RESULT.length()).split(" ")))
+                        .flatMap(line -> Arrays.stream(
+                                line.substring(JavaChanges.RESULT.length()).split(" ")))
                         .mapToDouble(Double::parseDouble)
                         .toArray());
             } finally {
@@ -67,17 +68,19 @@ final class JavaApi implements ControlBenchmark {
     private static String[] command(Checkout checkout, Path namespace, Path pins, int proxies, Effort effort) {
         List<String> weir = BuiltProgram.wordsOf(checkout.root());
         return new String[] {
-"nsenter", "--net=" + namespace,
-                weir.getFirst(),
-                "--enable-native-access=ALL-UNNAMED",
-                "-XX:+UseSerialGC",
-                "-Xmx2g",
-                "-cp",
-                weir.get(weir.indexOf("-cp") + 1) + ":" + Checkout.OWN.root().resolve("target/test-classes"),
-                JavaChanges.class.getName(),
-                pins.toString(),
-                Integer.toString(proxies),
-                Integer.toString(Changes.EACH * effort.rounds())};
+            "nsenter",
+            "--net=" + namespace,
+            weir.getFirst(),
+            "--enable-native-access=ALL-UNNAMED",
+            "-XX:+UseSerialGC",
+            "-Xmx2g",
+            "-cp",
+            weir.get(weir.indexOf("-cp") + 1) + ":" + Checkout.OWN.root().resolve("target/test-classes"),
+            JavaChanges.class.getName(),
+            pins.toString(),
+            Integer.toString(proxies),
+            Integer.toString(Changes.EACH * effort.rounds())
+        };
     }
 
     /** @param millis the durations of all changes, whose kinds alternate */

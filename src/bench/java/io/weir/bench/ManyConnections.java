@@ -41,7 +41,9 @@ final class ManyConnections implements ControlBenchmark {
 
     @Override
     public List<Integer> sizes(Effort effort) {
-        return effort.equals(Effort.LONG) ? List.of(MILLION / 10, MILLION, 10 * MILLION) : List.of(MILLION / 10, MILLION);
+        return effort.equals(Effort.LONG)
+                ? List.of(MILLION / 10, MILLION, 10 * MILLION)
+                : List.of(MILLION / 10, MILLION);
     }
 
     @Override
@@ -94,7 +96,8 @@ final class ManyConnections implements ControlBenchmark {
         return lane;
     }
 
-    private static WeirProcess node(Checkout checkout, Site site, Site.Lane lane, Site.Lane peer, Path keyring, int connections) {
+    private static WeirProcess node(
+            Checkout checkout, Site site, Site.Lane lane, Site.Lane peer, Path keyring, int connections) {
         return new WeirProcess(checkout, site.path(lane.role()), lane.role(), """
                 [{:name "web" :listen {:interfaces ["client0"] :address "192.0.2.1" :port 80}
                   :default-target {:ip "172.16.2.2" :port 8080}}]""", """
@@ -116,8 +119,7 @@ final class ManyConnections implements ControlBenchmark {
     private static Row list(Checkout checkout, Site site, Site.Lane lane, String name, String source, int wanted) {
         long start = System.nanoTime();
         String listed = site.in(
-                lane.role(),
-                checkout.command("connections --limit " + wanted + " " + source + " | grep -c ^tcp"));
+                lane.role(), checkout.command("connections --limit " + wanted + " " + source + " | grep -c ^tcp"));
         double seconds = (System.nanoTime() - start) / 1e9;
         if (!listed.strip().equals(Integer.toString(wanted))) {
             throw new IllegalStateException(name + " gave " + listed.strip() + " of " + wanted + " connections");

@@ -280,7 +280,8 @@ final class Packets implements Part {
         contenders.put("weir v4", flooding(Addresses.V4, Contenders.weir(Addresses.V4)));
         contenders.put("weir v6", flooding(Addresses.V6, Contenders.weir(Addresses.V6)));
         Row row = turns.take("SYN flood, random sources, table of " + connections + " full", contenders, XDP_REDIRECT);
-        rows.accept(row.with(MemoryAccess.measure().atMost("weir v4", row.median("weir v4"), connections > 100_000 ? 3.1 : 2.5)));
+        rows.accept(row.with(
+                MemoryAccess.measure().atMost("weir v4", row.median("weir v4"), connections > 100_000 ? 3.1 : 2.5)));
     }
 
     private static Turns.Turn flooding(Addresses net, int program) {

@@ -51,7 +51,13 @@ final class Pools implements Part {
                 try (Driver driver = new Driver()) {
                     WeirTables.Wire wire = router.wire(driver);
                     syns(driver, wire, Mode.NAT, EnumSet.allOf(Key.class), effort, rows);
-                    syns(driver, wire, Mode.FULL_NAT, EnumSet.of(Key.NONE, Key.LEAST_CONNECTIONS, Key.STORED), effort, rows);
+                    syns(
+                            driver,
+                            wire,
+                            Mode.FULL_NAT,
+                            EnumSet.of(Key.NONE, Key.LEAST_CONNECTIONS, Key.STORED),
+                            effort,
+                            rows);
                 }
                 return true;
             });
@@ -59,7 +65,8 @@ final class Pools implements Part {
         refusals(rows);
     }
 
-    private static void syns(Driver driver, WeirTables.Wire wire, Mode mode, Set<Key> keys, Effort effort, Consumer<Row> rows) {
+    private static void syns(
+            Driver driver, WeirTables.Wire wire, Mode mode, Set<Key> keys, Effort effort, Consumer<Row> rows) {
         Map<Key, WeirTables> all = new EnumMap<>(Key.class);
         try {
             for (Key key : keys) {
@@ -73,12 +80,9 @@ final class Pools implements Part {
                 all.keySet()
                         .forEach(key ->
                                 turns.put(key.text, new Turns.Turn(plan, 1 + key.ordinal(), () -> {}, OPENINGS)));
-                String name = (mode == Mode.NAT ? "SYN, " : "full-NAT SYN, ") + (pick == Driver.Pick.RANDOM ? "random clients" : "client after client");
-                Row row = new Turns(driver, effort)
-                        .take(
-                                name,
-                                turns,
-                                Packets.XDP_REDIRECT);
+                String name = (mode == Mode.NAT ? "SYN, " : "full-NAT SYN, ")
+                        + (pick == Driver.Pick.RANDOM ? "random clients" : "client after client");
+                Row row = new Turns(driver, effort).take(name, turns, Packets.XDP_REDIRECT);
                 for (Key key : keys) {
                     if (key != Key.NONE) {
                         double most = key == Key.LEAST_CONNECTIONS || key == Key.STORED ? 1.25 : 1.1;
@@ -118,8 +122,8 @@ final class Pools implements Part {
                                         connects(lane.vip(), OPEN),
                                         "refused first",
                                         connects(lane.vip(), CLOSED)))));
-                rows.accept(row.with(
-                        Goal.atMost("refused first / accepted", row.median("refused first") / row.median("accepted"), 3)));
+                rows.accept(row.with(Goal.atMost(
+                        "refused first / accepted", row.median("refused first") / row.median("accepted"), 3)));
             }
         }
     }

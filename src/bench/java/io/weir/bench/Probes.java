@@ -82,7 +82,8 @@ final class Probes implements Part {
                     .with(Goal.atMost("failed", failures, 0)));
             rows.accept(Row.of(checks + ", lag p50", "ms", WEIR, Double.parseDouble(words.get(3))));
             double late = Double.parseDouble(words.get(4));
-            rows.accept(Row.of(checks + ", lag p99", "ms", WEIR, late).with(MemoryAccess.measure().millisAtMost("lag p99", late, 310_000)));
+            rows.accept(Row.of(checks + ", lag p99", "ms", WEIR, late)
+                    .with(MemoryAccess.measure().millisAtMost("lag p99", late, 310_000)));
             rows.accept(Row.of(checks + ", lag max", "ms", WEIR, Double.parseDouble(words.get(5))));
             rows.accept(Row.of(checks + ", CPU", "cores", WEIR, Double.parseDouble(words.get(6))));
             rows.accept(Row.of(checks + ", memory", "MB resident", WEIR, prober.residentMegabytes()));

@@ -182,7 +182,8 @@ final class Scale implements Part {
                 millis[round] = sweep.millis();
             }
             Row row = Row.of("expiry passes " + CONNECTIONS + " flows once", "ms of CPU", "weir", millis);
-            rows.accept(row.with(MemoryAccess.measure().millisAtMost("a flow", row.median("weir") / CONNECTIONS, 0.31)).noting("every five seconds"));
+            rows.accept(row.with(MemoryAccess.measure().millisAtMost("a flow", row.median("weir") / CONNECTIONS, 0.31))
+                    .noting("every five seconds"));
         }
     }
 }

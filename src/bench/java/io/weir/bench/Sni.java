@@ -140,8 +140,7 @@ final class Sni implements Part {
         return row.of(contender).with(row.of(other), (its, others) -> its - others);
     }
 
-    private static void latency(
-            TlsEnds ends, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
+    private static void latency(TlsEnds ends, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
         Rounds rounds = Rounds.take(ends, Kind.FULL, contenders, 1, effort.trafficRounds(), 400 * effort.loadSeconds());
         Row median = rounds.row("one at a time, " + Kind.FULL.text + ", p50", "ms", Result::medianMillis);
         for (Hook hook : Hook.values()) {

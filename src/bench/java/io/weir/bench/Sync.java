@@ -209,7 +209,10 @@ final class Sync implements Part {
                 Row row =
                         Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", NODE, millis(status.lag99()));
                 // At the low rate, the lag is the polling intervals and not the work.
-                rows.accept(row.with(perSecond == 50 ? Goal.atMost(NODE, row.median(NODE), 10) : MemoryAccess.measure().millisAtMost(NODE, row.median(NODE), 620_000)));
+                rows.accept(row.with(
+                        perSecond == 50
+                                ? Goal.atMost(NODE, row.median(NODE), 10)
+                                : MemoryAccess.measure().millisAtMost(NODE, row.median(NODE), 620_000)));
             }
         }
     }

@@ -44,7 +44,8 @@ final class WeirProcess implements AutoCloseable {
         }
         write(proxies);
         long start = System.nanoTime();
-        this.daemon = BackgroundProcess.start(namespace, List.of(checkout.launcher().toString(), "run", "-c", file.toString()));
+        this.daemon = BackgroundProcess.start(
+                namespace, List.of(checkout.launcher().toString(), "run", "-c", file.toString()));
         try {
             daemon.await(line -> line.contains("ready: ") || line.contains("forwarding;"));
         } catch (RuntimeException failed) {
