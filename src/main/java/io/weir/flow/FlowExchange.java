@@ -306,9 +306,7 @@ final class FlowExchange {
     }
 
     long progress() {
-        return incoming.values().stream()
-                .mapToLong(peer -> peer.counts().progress)
-                .sum();
+        return incoming.values().stream().mapToLong(peer -> peer.progress).sum();
     }
 
     /** Frees the off-heap memory. The replicas of the peers' flows stay in the kernel. */
@@ -363,18 +361,18 @@ final class FlowExchange {
                             from.isInSync(),
                             shadows.count(peer),
                             to.map(OutgoingStream::underwayBytes).orElse(0),
-                            to.map(stream -> stream.counts().bytes).orElse(0L),
-                            from.counts().bytes,
-                            to.map(stream -> stream.counts().restarts).orElse(0L) + from.counts().restarts,
-                            from.counts().repairs,
-                            from.flows().counts().refused,
-                            from.flows().counts().kept,
-                            from.flows().counts().unknown));
+                            to.map(stream -> stream.bytesSent).orElse(0L),
+                            from.bytesReceived,
+                            to.map(stream -> stream.restarts).orElse(0L) + from.restarts,
+                            from.repairs,
+                            from.flows().refused,
+                            from.flows().kept,
+                            from.flows().unknown));
         }
         return new ReplicationStatus(
                 peers,
                 isInSync(),
-                carried.size(),
+                carried.flows().size(),
                 shadows.size(),
                 shadows.capacity(),
                 unprotected(),

@@ -69,14 +69,11 @@ final class FlowFingerprintSet {
         return (slots.get(slot(fingerprint)) & ~GENERATION) == fingerprint;
     }
 
-    /** Adds a flow, replacing any flow with the same protocol, client and VIP. Returns whether the set changed. */
-    boolean put(long fingerprint) {
+    /** Adds a flow, replacing any flow with the same protocol, client and VIP. */
+    void put(long fingerprint) {
         int slot = slot(fingerprint);
         long before = slots.get(slot) & ~GENERATION;
         slots.set(slot, fingerprint | generation);
-        if (before == fingerprint) {
-            return false;
-        }
         if (before == 0) {
             size++;
             counts[FlowFingerprint.bucket(fingerprint)]++;
@@ -85,19 +82,17 @@ final class FlowFingerprintSet {
         if (size > slots.length / 4 * 3) {
             resize(slots.length * 2);
         }
-        return true;
     }
 
-    boolean remove(long fingerprint) {
+    void remove(long fingerprint) {
         int slot = slot(fingerprint);
         if (slots.get(slot) == 0) {
-            return false;
+            return;
         }
         clear(slot);
         if (slots.length > SMALLEST && size < slots.length / 8) {
             resize(slots.length / 2);
         }
-        return true;
     }
 
     void clear() {

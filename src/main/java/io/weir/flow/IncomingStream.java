@@ -44,16 +44,14 @@ final class IncomingStream {
     private long askedAt;
     private boolean asking;
     private long lostAt;
-    private final Counts counts = new Counts();
 
-    static final class Counts {
-        long bytes;
-        long repairs;
-        long restarts;
+    // The counters of ReplicationStatus.
+    long bytesReceived;
+    long repairs;
+    long restarts;
 
-        /** Counts the frames of the initial sync, including HELLO frames that the peer repeats before it starts. */
-        long progress;
-    }
+    /** Counts the frames of the initial sync, including HELLO frames that the peer repeats before it starts. */
+    long progress;
 
     IncomingStream(NodeId owner, Shadows shadows, FlowOwners owners, Consumer<FlowFrame.Answer> answers, long now) {
         this.owner = owner;
@@ -65,10 +63,6 @@ final class IncomingStream {
 
     NodeId owner() {
         return owner;
-    }
-
-    Counts counts() {
-        return counts;
     }
 
     ReplicatedFlows flows() {
@@ -119,7 +113,7 @@ final class IncomingStream {
     }
 
     void receive(FlowFrame.OwnerFrame frame, int bytes, long now) {
-        counts.bytes += bytes;
+        bytesReceived += bytes;
         if (frame instanceof FlowFrame.Hello hello) {
             onHello(hello, now);
             return;
@@ -141,7 +135,7 @@ final class IncomingStream {
         }
         applied++;
         if (state == State.SYNCING) {
-            counts.progress++;
+            progress++;
         }
         long late = delay.of(frame.head().millis(), now / 1_000_000);
         switch (frame) {
@@ -172,7 +166,7 @@ final class IncomingStream {
 
     private void onHello(FlowFrame.Hello hello, long now) {
         if (state == State.HELLO_RECEIVED && hello.stream() == stream) {
-            counts.progress++; // a repeated HELLO shows that the peer is still preparing to send
+            progress++; // a repeated HELLO shows that the peer is still preparing to send
         }
         flows.onHello(hello);
         stream = hello.stream();
@@ -206,7 +200,7 @@ final class IncomingStream {
         asking = false;
         agreed = flows.digest().equals(digest);
         if (!initial) {
-            counts.repairs++;
+            repairs++;
             if (!agreed && !flows.isOverfull()) {
                 requestRestart(now); // the resent flows were not the only difference, so request all flows
             }
@@ -232,7 +226,7 @@ final class IncomingStream {
     }
 
     void requestRestart(long now) {
-        counts.restarts++;
+        restarts++;
         state = State.LOST;
         agreed = false;
         lostAt = now - RESTART_RETRY_NANOS;

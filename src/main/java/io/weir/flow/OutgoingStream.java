@@ -70,7 +70,6 @@ final class OutgoingStream {
     private long openingsAcknowledged;
     private long lastHello;
     private long lastSum;
-    private final Counts counts = new Counts();
 
     /**
      * @param events the number of open and close events in the frame, not counting flows from a table scan
@@ -78,11 +77,9 @@ final class OutgoingStream {
      */
     private record Sent(int number, int bytes, int events, long oldest, long openings) {}
 
-    static final class Counts {
-
-        long bytes;
-        long restarts;
-    }
+    // The counters of ReplicationStatus.
+    long bytesSent;
+    long restarts;
 
     /**
      * @param table the id of this node's flow table
@@ -98,10 +95,6 @@ final class OutgoingStream {
         this.stream = stream;
         this.sumNanos = sumNanos;
         sendHello(now);
-    }
-
-    Counts counts() {
-        return counts;
     }
 
     FlowKind holds() {
@@ -302,7 +295,7 @@ final class OutgoingStream {
 
     /** Starts a new stream and resends all flows. Called whenever the peer's copy of the flows may be wrong. */
     void restart(long now) {
-        counts.restarts++;
+        restarts++;
         sendHello(now);
     }
 
@@ -359,7 +352,7 @@ final class OutgoingStream {
     private void send() {
         while (!queue.isEmpty() && link.offer(queue.peek())) {
 
-            counts.bytes += queue.remove().length;
+            bytesSent += queue.remove().length;
         }
     }
 }

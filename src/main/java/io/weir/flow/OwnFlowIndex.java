@@ -66,10 +66,6 @@ final class OwnFlowIndex {
                 .orElse(FlowKind.PLAIN);
     }
 
-    int size() {
-        return flows.size();
-    }
-
     /** Starts a scan of the flow table. {@link #end} will remove the flows that the scan does not find. */
     void begin() {
         flows.begin();

@@ -50,7 +50,6 @@ final class ReplicatedFlows {
     private final NodeId owner;
     private final Shadows shadows;
     private final FlowOwners owners;
-    private final Counts counts = new Counts();
     private long table;
     private FlowFingerprintSet flows = new FlowFingerprintSet(0);
     private BucketRequests requests = new BucketRequests();
@@ -67,21 +66,16 @@ final class ReplicatedFlows {
     /** Whether the peer reported more flows than this node can track. The two nodes' flow checksums then differ. */
     private boolean overfull;
 
-    static final class Counts {
-        long refused;
-        long kept;
-        long unknown;
-    }
+    // The counters of ReplicationStatus.
+    long refused;
+    long kept;
+    long unknown;
 
     ReplicatedFlows(NodeId owner, Shadows shadows, FlowOwners owners) {
         this.owner = owner;
         this.shadows = shadows;
         this.owners = owners;
         this.hasOldShadows = shadows.count(owner) > 0;
-    }
-
-    Counts counts() {
-        return counts;
     }
 
     /** Returns the number of flows that the peer has reported as open. */
@@ -260,7 +254,7 @@ final class ReplicatedFlows {
                 continue;
             }
             if (!remember(fingerprints[i], maxRemembered)) {
-                counts.refused++;
+                refused++;
                 continue;
             }
             boolean here = owners.isOwn(change.flow());
@@ -344,9 +338,9 @@ final class ReplicatedFlows {
     /** Stores replicas of the open flows. {@code both} lists those that this node also forwards itself. */
     private void put(List<FlowRecord> open, List<FlowRecord> both, long now) {
         Result result = shadows.put(owner, open);
-        counts.refused += result.refused().size();
-        counts.kept += result.kept().size();
-        counts.unknown += result.unknown().size();
+        refused += result.refused().size();
+        kept += result.kept().size();
+        unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
         // Both nodes forward these flows. Request them again later, to see which node should give them up. Skip a flow

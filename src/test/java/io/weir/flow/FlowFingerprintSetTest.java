@@ -45,10 +45,12 @@ class FlowFingerprintSetTest {
                 FlowRecord flow = Flows.to(Flows.numbered(number), "10.1.0." + (1 + random.nextInt(2)) + ":80");
                 long fingerprint = flows.of(flow);
                 if (random.nextInt(3) == 0) {
-                    assertThat(flows.remove(fingerprint)).isEqualTo(map.remove(number) != null);
+                    assertThat(flows.contains(fingerprint)).isEqualTo(map.remove(number) != null);
+                    flows.remove(fingerprint);
                 } else {
                     Long before = map.put(number, fingerprint);
-                    assertThat(flows.put(fingerprint)).isEqualTo(before == null || before != fingerprint);
+                    assertThat(flows.containsAsIs(fingerprint)).isEqualTo(before != null && before == fingerprint);
+                    flows.put(fingerprint);
                 }
             }
             assertSame(flows, map.values());
@@ -217,8 +219,8 @@ class FlowFingerprintSetTest {
         assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(4_000_000);
         assertThat(flows.size()).isEqualTo(1_000_000);
 
-        assertThat(IntStream.rangeClosed(1, 1_000_000).allMatch(i -> flows.remove(FlowFingerprint.mix(i))))
-                .isTrue();
+        IntStream.rangeClosed(1, 1_000_000).forEach(i -> flows.remove(FlowFingerprint.mix(i)));
+        assertThat(flows.size()).isZero();
         assertThat(flows.digest()).isEqualTo(new FlowFingerprintSet(SECRET).digest());
     }
 }

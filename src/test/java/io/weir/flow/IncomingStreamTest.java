@@ -102,7 +102,7 @@ class IncomingStreamTest {
 
         assertThat(tables.shadows).hasSize(100);
         assertThat(stream.flows().size()).isEqualTo(200);
-        assertThat(stream.flows().counts().refused).isEqualTo(900);
+        assertThat(stream.flows().refused).isEqualTo(900);
     }
 
     @Test
@@ -121,15 +121,15 @@ class IncomingStreamTest {
         begin();
         open(1);
         open(1);
-        assertThat(stream.counts().progress).isEqualTo(2);
+        assertThat(stream.progress).isEqualTo(2);
         receive(new FlowFrame.End(head(), stream.flows().digest()));
-        long complete = stream.counts().progress;
+        long complete = stream.progress;
 
         open(2);
         receive(new FlowFrame.Sum(head(), nothing()));
         receive(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
         open(2);
-        assertThat(stream.counts().progress).isEqualTo(complete);
+        assertThat(stream.progress).isEqualTo(complete);
     }
 
     @Test
@@ -138,7 +138,7 @@ class IncomingStreamTest {
             begin();
             open(1);
         }
-        assertThat(stream.counts().progress).isEqualTo(20);
+        assertThat(stream.progress).isEqualTo(20);
     }
 
     @Test
@@ -146,6 +146,6 @@ class IncomingStreamTest {
         for (int attempt = 1; attempt < 20; attempt++) {
             receive(new FlowFrame.Hello(new FlowFrame.Head(attempt, 1, 0), 1, SECRET));
         }
-        assertThat(stream.counts().progress).isZero();
+        assertThat(stream.progress).isZero();
     }
 }
