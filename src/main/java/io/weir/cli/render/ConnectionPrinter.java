@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /**
  * Prints connections a page at a time, as a table or as one JSON array, so that memory use does not grow with the list. A column is as wide as its longest cell so far. The heading is repeated when a page adds a column.
@@ -97,7 +96,7 @@ public final class ConnectionPrinter {
         if (json) {
             return printJson(rows);
         }
-        out.print(table(rows));
+        printLines(cells(rows));
         printed += rows.size();
         return !out.checkError();
     }
@@ -115,7 +114,7 @@ public final class ConnectionPrinter {
         }
     }
 
-    private String table(List<ConnectionView> rows) {
+    private List<String[]> cells(List<ConnectionView> rows) {
         columns.forEach(column -> column.visible |= rows.stream().anyMatch(column.neededBy));
         vip.visible = !proxy.visible; // proxy names are unknown when reading BPF maps directly; show the VIP instead
         Column[] wanted = columns.stream().filter(column -> column.visible).toArray(Column[]::new);
@@ -132,22 +131,29 @@ public final class ConnectionPrinter {
             }
             lines.add(cells);
         }
-        char[] blank = " "
-                .repeat(Arrays.stream(shown)
-                        .mapToInt(column -> column.width + GAP)
-                        .sum())
-                .toCharArray();
-        return lines.stream()
-                .map(cells -> line(cells, blank.clone()))
-                .collect(Collectors.joining("\n", "", lines.isEmpty() ? "" : "\n"));
+        return lines;
     }
 
-    /** Copies the cells into a line of spaces. That is much faster than padding each cell. */
-    private String line(String[] cells, char[] line) {
-        for (int i = 0, start = 0; i < cells.length; start += shown[i++].width + GAP) {
-            int length = cells[i].length();
-            cells[i].getChars(0, length, line, shown[i].numeric ? start + shown[i].width - length : start);
+    /** Copies the cells into an array of spaces. That is much faster than padding and joining strings. */
+    private void printLines(List<String[]> lines) {
+        char[] text = new char
+                [lines.size()
+                        * Arrays.stream(shown)
+                                .mapToInt(column -> column.width + GAP)
+                                .sum()];
+        Arrays.fill(text, ' ');
+        int end = 0;
+        for (String[] cells : lines) {
+            int start = end;
+            for (int i = 0, left = start; i < cells.length; left += shown[i++].width + GAP) {
+                int length = cells[i].length();
+                int at = shown[i].numeric ? left + shown[i].width - length : left;
+                cells[i].getChars(0, length, text, at);
+                end = length == 0 ? end : at + length;
+            }
+            ControlCharacters.replaceAll(text, start, end);
+            text[end++] = '\n';
         }
-        return ControlCharacters.replaceAll(new String(line).stripTrailing());
+        out.write(text, 0, end);
     }
 }
