@@ -56,11 +56,10 @@ public final class FlowTable {
     /** @param visitor returns false to stop */
     public void walk(Predicate<TrackedFlow> visitor) {
         try (Reader reader = new Reader()) {
-            // Create the lambda outside the loop, because creating a lambda is slow without the C2 compiler.
-            Function<TrackedFlow, Boolean> visit = visitor::test;
-            walkRecords(
-                    maps.apply(MapShape.FLOWS),
-                    stored -> reader.read(stored).map(visit).orElse(true));
+            walkRecords(maps.apply(MapShape.FLOWS), stored -> {
+                Optional<TrackedFlow> flow = reader.read(stored);
+                return flow.isEmpty() || visitor.test(flow.get());
+            });
         }
     }
 
@@ -86,10 +85,7 @@ public final class FlowTable {
             FlowState state = stored.state();
             if (stored.isOpen() || (state != FlowState.SILENT && state != FlowState.REPLACED)) {
                 Duration age = jiffies.since(stored.get(FlowAbi.Flow.CREATED), now);
-                Duration known = oldest.get(stored.proxy());
-                if (known == null || age.compareTo(known) > 0) {
-                    oldest.put(stored.proxy(), age);
-                }
+                oldest.merge(stored.proxy(), age, (one, other) -> one.compareTo(other) > 0 ? one : other);
             }
             return true;
         });
