@@ -119,7 +119,7 @@ abstract class ReloadFixture {
                 _ -> keys.get(),
                 servers,
                 counts,
-                ReloadRecord.open(directory.resolve("record")),
+                new ReloadRecord(directory.resolve("record")),
                 () -> ended.run());
         engine.tell(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
         engine.tell(new Event.PathsChanged(Map.of()));

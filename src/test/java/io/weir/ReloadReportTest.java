@@ -50,7 +50,7 @@ class ReloadReportTest extends ReloadFixture {
         assertThat(entry.number()).isEqualTo(2);
         assertThat(entry.result()).contains(ReloadCounts.Result.REFUSED);
         assertThat(entry.lines()).isNotEmpty().allMatch(line -> line.contains("weir.edn:"));
-        ReloadRecord.open(record).begin();
+        new ReloadRecord(record).begin();
         assertThat(ReloadRecord.read(record)).contains(new ReloadRecord.Entry(3, Optional.empty(), List.of()));
     }
 

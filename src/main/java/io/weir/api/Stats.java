@@ -54,10 +54,7 @@ public interface Stats {
             Snapshot snapshot = snapshots.get();
             Map<Integer, Traffic> traffic = counts.targets(snapshot.targets().keySet());
             Map<Place, Connections> connections = counts.connections();
-            // Skip targets whose index was reused for another target while the counters were being read.
-            Map<Integer, Endpoint> targets = new HashMap<>(snapshot.targets());
-            Map<Integer, Endpoint> after = snapshots.get().targets();
-            targets.entrySet().removeIf(target -> !target.getValue().equals(after.get(target.getKey())));
+            Map<Integer, Endpoint> targets = snapshot.targetsStillIn(snapshots.get());
             Map<Endpoint, Traffic> byTarget = new HashMap<>();
             targets.forEach((index, endpoint) -> {
                 Traffic of = traffic.get(index);

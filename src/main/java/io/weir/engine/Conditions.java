@@ -10,6 +10,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The runtime state of targets. A target that is in none of the maps has its configured weight. Times are milliseconds
@@ -95,9 +97,8 @@ public record Conditions(
         if (before == after) {
             return List.of();
         }
-        TreeSet<ProxyTarget> targets = new TreeSet<>(before.keySet());
-        targets.addAll(after.keySet());
-        targets.removeIf(target -> Objects.equals(before.get(target), after.get(target)));
-        return targets;
+        return Stream.concat(before.keySet().stream(), after.keySet().stream())
+                .filter(target -> !Objects.equals(before.get(target), after.get(target)))
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 }

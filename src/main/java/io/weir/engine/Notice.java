@@ -6,9 +6,7 @@ import io.weir.policy.HealthTrack;
 import io.weir.policy.VipRole;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiConsumer;
 
 /** A notification to subscribers that the state of a target, a VIP or a node has changed. */
 public sealed interface Notice {
@@ -57,35 +55,27 @@ public sealed interface Notice {
             return List.of();
         }
         List<Notice> notices = new ArrayList<>();
-        differences(before.health(), after.health(), (target, health) -> {
-            if (health.isPresent()) {
-                notices.add(new HealthNotice(
-                        target, health.get().status(), health.get().text()));
+        for (ProxyTarget target : Conditions.differing(before.health(), after.health())) {
+            HealthStatus health = after.health().get(target);
+            if (health != null) {
+                notices.add(new HealthNotice(target, health.status(), health.text()));
             }
-        });
-        differences(
-                before.forced(), after.forced(), (target, healthy) -> notices.add(new ForcedNotice(target, healthy)));
-        differences(before.circuits(), after.circuits(), (target, circuit) -> {
-            CircuitStatus from = CircuitStatus.of(before.circuits().get(target));
-            CircuitStatus to = CircuitStatus.of(after.circuits().get(target));
-            if (!from.state().equals(to.state())) {
-                notices.add(new CircuitNotice(target, from, to));
+        }
+        for (ProxyTarget target : Conditions.differing(before.forced(), after.forced())) {
+            notices.add(
+                    new ForcedNotice(target, Optional.ofNullable(after.forced().get(target))));
+        }
+        for (ProxyTarget target : Conditions.differing(before.circuits(), after.circuits())) {
+            if (before.circuit(target).state() != after.circuit(target).state()) {
+                notices.add(new CircuitNotice(target, before.circuit(target), after.circuit(target)));
             }
-        });
-        differences(before.drains(), after.drains(), (target, drain) -> {
-            boolean isSameState = drain.isPresent()
-                    && before.drains().containsKey(target)
-                    && before.drains().get(target).getClass() == drain.get().getClass();
-            if (drain.isPresent() && !isSameState) {
-                notices.add(new DrainNotice(target, DrainStatus.of(target, drain.get())));
-            }
-        });
+        }
+        for (ProxyTarget target : Conditions.differing(before.drains(), after.drains())) {
+            Optional<DrainStatus.State> earlier = before.drain(target).map(DrainStatus::state);
+            after.drain(target)
+                    .filter(drain -> !earlier.equals(Optional.of(drain.state())))
+                    .ifPresent(drain -> notices.add(new DrainNotice(target, drain)));
+        }
         return notices;
-    }
-
-    private static <V> void differences(
-            Map<ProxyTarget, V> before, Map<ProxyTarget, V> after, BiConsumer<ProxyTarget, Optional<V>> consumer) {
-        Conditions.differing(before, after)
-                .forEach(target -> consumer.accept(target, Optional.ofNullable(after.get(target))));
     }
 }

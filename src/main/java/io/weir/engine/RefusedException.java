@@ -40,41 +40,29 @@ public final class RefusedException extends RuntimeException {
     }
 
     private final Reason reason;
-    private final transient Map<String, String> hosts;
-    private final transient Optional<String> proxy;
-    private final transient Optional<Endpoint> target;
+    private transient Map<String, String> hosts = Map.of();
+    private transient Optional<String> proxy = Optional.empty();
+    private transient Optional<Endpoint> target = Optional.empty();
 
     public RefusedException(Reason reason, String message) {
-        this(reason, message, Map.of(), Optional.empty(), Optional.empty());
-    }
-
-    private RefusedException(
-            Reason reason,
-            String message,
-            Map<String, String> hosts,
-            Optional<String> proxy,
-            Optional<Endpoint> target) {
         super(message);
         this.reason = reason;
-        this.hosts = hosts;
-        this.proxy = proxy;
-        this.target = target;
     }
 
     public static RefusedException unknownProxy(String name) {
-        return new RefusedException(
-                Reason.UNKNOWN_PROXY,
-                "there is no proxy '" + name + "'",
-                Map.of(),
-                Optional.of(name),
-                Optional.empty());
+        RefusedException refused = new RefusedException(Reason.UNKNOWN_PROXY, "there is no proxy '" + name + "'");
+        refused.proxy = Optional.of(name);
+        return refused;
     }
 
     /** Creates the exception for an unknown target. {@code proxy} is empty if all proxies were searched. */
     public static RefusedException unknownTarget(Optional<String> proxy, Endpoint target) {
         String message =
                 proxy.map(name -> "proxy '" + name + "' has no target ").orElse("no proxy has the target ") + target;
-        return new RefusedException(Reason.UNKNOWN_TARGET, message, Map.of(), proxy, Optional.of(target));
+        RefusedException refused = new RefusedException(Reason.UNKNOWN_TARGET, message);
+        refused.proxy = proxy;
+        refused.target = Optional.of(target);
+        return refused;
     }
 
     /** The proxy that was passed to {@link #unknownProxy} or {@link #unknownTarget}; otherwise empty. */
@@ -89,12 +77,9 @@ public final class RefusedException extends RuntimeException {
 
     /** Creates the exception for host names that do not resolve. The non-empty map has a message for each name. */
     public static RefusedException unresolved(Map<String, String> hosts) {
-        return new RefusedException(
-                Reason.UNRESOLVED_NAME,
-                String.join("; ", hosts.values()),
-                new LinkedHashMap<>(hosts),
-                Optional.empty(),
-                Optional.empty());
+        RefusedException refused = new RefusedException(Reason.UNRESOLVED_NAME, String.join("; ", hosts.values()));
+        refused.hosts = new LinkedHashMap<>(hosts);
+        return refused;
     }
 
     /** The unresolved host names that caused the refusal, each with a message for the operator. */

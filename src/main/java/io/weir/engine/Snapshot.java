@@ -12,6 +12,8 @@ import io.weir.model.SniRoute;
 import io.weir.model.SourceRoute;
 import io.weir.model.Target;
 import io.weir.policy.Weights;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -87,29 +89,33 @@ public record Snapshot(
 
         /** Whether all targets have the same effective weights as in the other status. */
         public boolean hasWeightsOf(ProxyStatus other) {
-            return this == other || weights().equals(other.weights());
+            return this == other || Arrays.equals(weights(), other.weights());
         }
 
-        private List<Integer> weights() {
-            return allTargets().map(TargetStatus::weight).toList();
+        private int[] weights() {
+            return allTargets().mapToInt(TargetStatus::weight).toArray();
         }
 
         /** The targets of the default group, then those of the routes. */
         public Stream<TargetStatus> allTargets() {
-            return groups().flatMap(List::stream);
+            return groups().mapMulti(List::forEach);
         }
 
         /** Returns one list of targets per group: first the default group, then source routes, then SNI routes. */
         public Stream<List<TargetStatus>> groups() {
-            return Stream.concat(
-                    Stream.of(targets),
-                    Stream.concat(
-                            routes.stream().map(RouteStatus::targets),
-                            sniRoutes.stream().map(SniRouteStatus::targets)));
+            return routes.isEmpty() && sniRoutes.isEmpty()
+                    ? Stream.of(targets)
+                    : Stream.concat(
+                            Stream.of(targets),
+                            Stream.concat(
+                                    routes.stream().map(RouteStatus::targets),
+                                    sniRoutes.stream().map(SniRouteStatus::targets)));
         }
 
         public Stream<Endpoint> endpoints() {
-            return allTargets().flatMap(target -> target.endpoint().stream()).distinct();
+            return allTargets()
+                    .<Endpoint>mapMulti((target, all) -> target.endpoint().ifPresent(all))
+                    .distinct();
         }
 
         /** Returns each of the {@link #endpoints} together with the proxy's name. */
@@ -161,6 +167,16 @@ public record Snapshot(
             }
         }
         return true;
+    }
+
+    /** The targets whose index is the same in a later snapshot. Counters that were read in between belong to them. */
+    public Map<Integer, Endpoint> targetsStillIn(Snapshot later) {
+        Map<Integer, Endpoint> kept = HashMap.newHashMap(targets.size());
+        targets.forEach(kept::put);
+        kept.entrySet()
+                .removeIf(target ->
+                        later.targets != targets && !target.getValue().equals(later.targets.get(target.getKey())));
+        return kept;
     }
 
     /** The configuration including all runtime changes. Empty until a configuration has been applied. */

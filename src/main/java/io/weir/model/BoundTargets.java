@@ -3,12 +3,12 @@ package io.weir.model;
 import io.weir.model.Contradiction.LinkLocal.Why;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Validates targets with a link-local address. Such an address is valid on only one interface, called its zone. */
 public final class BoundTargets {
@@ -29,7 +29,10 @@ public final class BoundTargets {
         proxies.forEach(proxy -> caught.addAll(proxy.listen().interfaces()));
         Map<Endpoint, Endpoint> first = new HashMap<>();
         for (int i = 0; i < proxies.size(); i++) {
-            for (Endpoint target : in(proxies.get(i))) {
+            Stream<Endpoint> bound = proxies.get(i)
+                    .fixedEndpoints()
+                    .filter(target -> target.zone().isPresent());
+            for (Endpoint target : bound.distinct().toList()) {
                 Endpoint withoutZone = new Endpoint(target.address(), Optional.empty(), target.port());
                 if (!first.computeIfAbsent(withoutZone, absent -> target).equals(target)) {
                     found.accept(new Contradiction.LinkLocal(i, target, Why.ALIKE));
@@ -40,33 +43,5 @@ public final class BoundTargets {
                 }
             }
         }
-    }
-
-    /** Returns the proxy's link-local targets. This runs for every proxy on every change, so it avoids streams. */
-    private static Set<Endpoint> in(Proxy proxy) {
-        Set<Endpoint> found = collect(proxy.defaultGroup(), Set.of());
-        List<SourceRoute> routes = proxy.sourceRoutes();
-        for (int i = 0; i < routes.size(); i++) {
-            found = collect(routes.get(i).group(), found);
-        }
-        for (SniRoute route : proxy.sniRoutes()) {
-            found = collect(route.group(), found);
-        }
-        return found;
-    }
-
-    /** Returns {@code before} plus the group's link-local targets. The set is copied only if something is added. */
-    private static Set<Endpoint> collect(Group group, Set<Endpoint> before) {
-        Set<Endpoint> found = before;
-        List<Target> targets = group.targets();
-        for (int i = 0; i < targets.size(); i++) {
-            if (targets.get(i).destination() instanceof Destination.Fixed(Endpoint endpoint)
-                    && endpoint.zone().isPresent()
-                    && !found.contains(endpoint)) {
-                found = new LinkedHashSet<>(found);
-                found.add(endpoint);
-            }
-        }
-        return found;
     }
 }

@@ -125,7 +125,7 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
 
     /** The address with its zone: {@code fe80::1%eth0}. */
     public String scopedAddress() {
-        return address + zone.map(name -> "%" + name).orElse("");
+        return zone.isEmpty() ? address.toString() : address + "%" + zone.get();
     }
 
     /**

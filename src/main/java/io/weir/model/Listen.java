@@ -54,8 +54,10 @@ public record Listen(
 
     /** Returns all VIPs, both IPv4 and IPv6. */
     public List<IpAddress> addresses() {
-        return Stream.concat(address.stream(), hidden().furtherAddresses().stream())
-                .toList();
+        List<IpAddress> further = hidden().furtherAddresses();
+        return further.isEmpty()
+                ? address.map(List::of).orElse(List.of())
+                : Stream.concat(address.stream(), further.stream()).toList();
     }
 
     /** The address family of the VIPs; empty if there are none, or if their families differ. */
@@ -117,12 +119,13 @@ public record Listen(
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof Listen listen
-                && interfaces.equals(listen.interfaces)
-                && ports.equals(listen.ports)
-                && addresses().equals(listen.addresses())
-                && isLocal() == listen.isLocal()
-                && protocols.equals(listen.protocols);
+        return this == other
+                || other instanceof Listen listen
+                        && interfaces.equals(listen.interfaces)
+                        && ports.equals(listen.ports)
+                        && addresses().equals(listen.addresses())
+                        && isLocal() == listen.isLocal()
+                        && protocols.equals(listen.protocols);
     }
 
     @Override

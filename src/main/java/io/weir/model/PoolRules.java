@@ -45,7 +45,9 @@ public final class PoolRules {
                 .ifPresent(why -> found.add(new Violation("notify", why)));
         Stream.concat(
                         Stream.of(proxy.healthDefaults(settings)),
-                        proxy.targets().flatMap(target -> target.healthCheck().stream()))
+                        proxy.targets()
+                                .<HealthCheck>mapMulti(
+                                        (target, all) -> target.healthCheck().ifPresent(all)))
                 .filter(check -> check.type() == HealthCheck.Type.COMMAND)
                 .flatMap(check -> unknown(check.options().command().orElse("")).stream())
                 .findFirst()

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -33,10 +34,12 @@ public record Proxy(
     /** The regular expression for the names of proxies. Names of targets, nodes and commands have the same form. */
     public static final String NAME_PATTERN = "[A-Za-z0-9._-]{1,64}";
 
+    private static final Pattern NAME = Pattern.compile(NAME_PATTERN);
+
     public Proxy {
         sourceRoutes = List.copyOf(sourceRoutes);
         sniRoutes = AnnotatedList.copyOf(sniRoutes);
-        if (!name.matches(NAME_PATTERN)) {
+        if (!NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("a proxy's name is 1 to 64 of [A-Za-z0-9._-], not '" + name + "'");
         }
     }
@@ -187,16 +190,18 @@ public record Proxy(
 
     /** Returns all target groups: the default group, and the group of each source route and SNI route. */
     public Stream<Group> groups() {
-        return Stream.concat(
-                Stream.of(defaultGroup),
-                Stream.concat(
-                        sourceRoutes.stream().map(SourceRoute::group),
-                        sniRoutes.stream().map(SniRoute::group)));
+        return sourceRoutes.isEmpty() && sniRoutes.isEmpty()
+                ? Stream.of(defaultGroup)
+                : Stream.concat(
+                        Stream.of(defaultGroup),
+                        Stream.concat(
+                                sourceRoutes.stream().map(SourceRoute::group),
+                                sniRoutes.stream().map(SniRoute::group)));
     }
 
     /** Returns the targets of all groups. A target can occur several times. */
     public Stream<Target> targets() {
-        return groups().flatMap(group -> group.targets().stream());
+        return groups().map(Group::targets).mapMulti(List::forEach);
     }
 
     /** Whether any target omits its port. Such a target is reached on the port that the client connected to. */
@@ -212,8 +217,8 @@ public record Proxy(
 
     /** Returns the host names that must resolve: all {@link #hosts} except those of optional targets. */
     public Stream<String> requiredHosts() {
-        return withSourceHosts(groups().flatMap(
-                        group -> names(group).filter(name -> !group.optional().contains(name))));
+        return withSourceHosts(groups().flatMap(group ->
+                names(group.targets().stream()).filter(name -> !group.optional().contains(name))));
     }
 
     private Stream<String> withSourceHosts(Stream<Destination.Named> names) {
@@ -227,13 +232,20 @@ public record Proxy(
 
     /** The host names of targets with their ports; a name can occur several times. */
     public Stream<Destination.Named> names() {
-        return groups().flatMap(Proxy::names);
+        return names(targets());
     }
 
-    private static Stream<Destination.Named> names(Group group) {
-        return group.targets().stream()
-                .flatMap(target ->
-                        target.destination() instanceof Destination.Named named ? Stream.of(named) : Stream.of());
+    private static Stream<Destination.Named> names(Stream<Target> targets) {
+        return targets.map(Target::destination)
+                .filter(Destination.Named.class::isInstance)
+                .map(Destination.Named.class::cast);
+    }
+
+    /** Returns the targets that are configured by IP address, not by host name. One can occur several times. */
+    public Stream<Endpoint> fixedEndpoints() {
+        return targets()
+                .filter(target -> target.destination() instanceof Destination.Fixed)
+                .map(target -> ((Destination.Fixed) target.destination()).endpoint());
     }
 
     @Override

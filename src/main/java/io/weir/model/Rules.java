@@ -214,11 +214,12 @@ public final class Rules {
     /** Checks one target group, which needs a target for each address family in {@code clients}. */
     private void group(int proxy, GroupPlace place, Group group, List<Family> clients) {
         List<Target> targets = group.targets();
-        if (targets.stream()
-                        .map(target -> target.destination().text())
-                        .distinct()
-                        .count()
-                < targets.size()) {
+        if (targets.size() > 1
+                && targets.stream()
+                                .map(target -> target.destination().text())
+                                .distinct()
+                                .count()
+                        < targets.size()) {
             found.accept(new Contradiction.TargetTwice(proxy, place));
         }
         if (!hasPorts) {

@@ -75,7 +75,7 @@ public final class Daemon implements Configurations, AutoCloseable {
                                 .<UnaryOperator<ConfigSource.Wanted>>map(revisions ->
                                         new OwnFile(revisions, node.operations::replaceOwn, request.desired()))
                                 .orElse(UnaryOperator.identity())));
-        this.record = ReloadRecord.open(ReloadRecord.of(settings.pinPath()));
+        this.record = new ReloadRecord(ReloadRecord.of(settings.pinPath()));
         this.servers = new ManagementServers(
                 admin -> AdminServer.start(admin, managedNode()), page -> MetricsServer.start(page, node.metrics()));
         this.reload = new Reload(

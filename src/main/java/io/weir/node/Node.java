@@ -25,13 +25,13 @@ import io.weir.engine.loop.Engine;
 import io.weir.engine.loop.Outbox;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
+import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.model.Settings.OnStop;
 import io.weir.node.checks.TargetProbes;
 import io.weir.node.host.DsrCheckRoutes;
 import io.weir.node.host.EndpointProbes;
 import io.weir.node.host.HostListeners;
-import io.weir.node.host.HostObstacles;
 import io.weir.node.host.HostView;
 import io.weir.node.host.HostWatch;
 import io.weir.node.host.InferredRoles;
@@ -240,9 +240,8 @@ public final class Node implements AutoCloseable {
             serverMacs.update(engine.snapshot());
             clusterService.ifPresent(ClusterService::networkChanged);
         };
-        Set<Endpoint> fixedTargets = desired.proxies().stream()
-                .flatMap(proxy -> HostObstacles.fixedTargets(proxy).stream())
-                .collect(Collectors.toUnmodifiableSet());
+        Set<Endpoint> fixedTargets =
+                desired.proxies().stream().flatMap(Proxy::fixedEndpoints).collect(Collectors.toUnmodifiableSet());
         resources
                 .add(new HostWatch(engine, HostView.ofKernel(), onChange), HostWatch::close)
                 .onAddressChange(dataplane::writeOwnAddresses)

@@ -68,11 +68,7 @@ public final class Maglev {
                 .toArray();
         int[] quotas =
                 Apportionment.of(Arrays.stream(order).map(i -> weights[i]).toArray(), size);
-        Filling filling = new Filling(size, order.length);
-        for (int place = 0; place < order.length; place++) {
-            filling.join(place, names[order[place]]);
-        }
-        return filling.take(quotas, order);
+        return new Filling(size, names, order).take(quotas, order);
     }
 
     private static final class Filling {
@@ -86,18 +82,18 @@ public final class Maglev {
          */
         private final long[] taken;
 
-        Filling(int size, int targets) {
+        Filling(int size, String[] names, int[] order) {
             this.size = size;
-            this.next = new int[targets];
-            this.skip = new int[targets];
+            this.next = new int[order.length];
+            this.skip = new int[order.length];
             this.slots = new int[size];
             this.taken = new long[(size + 63) / 64];
-        }
-
-        void join(int place, String name) {
-            long hash = hash(name);
-            next[place] = (int) Long.remainderUnsigned(hash, size);
-            skip[place] = size == 1 ? 0 : (int) Long.remainderUnsigned(mix(hash + 0x9E3779B97F4A7C15L), size - 1) + 1;
+            for (int place = 0; place < order.length; place++) {
+                long hash = hash(names[order[place]]);
+                next[place] = (int) Long.remainderUnsigned(hash, size);
+                skip[place] =
+                        size == 1 ? 0 : (int) Long.remainderUnsigned(mix(hash + 0x9E3779B97F4A7C15L), size - 1) + 1;
+            }
         }
 
         int[] take(int[] quotas, int[] order) {
@@ -120,14 +116,17 @@ public final class Maglev {
 
         private int free(int place) {
             int slot = next[place];
-            int step = skip[place];
-            while ((taken[slot >> 6] >>> slot & 1) != 0) {
-                slot += step;
-                slot = slot >= size ? slot - size : slot;
+
+            long[] bits = taken;
+            int back = skip[place] - size;
+            while ((bits[slot >> 6] >>> slot & 1) != 0) {
+                // Wrap around without a branch, which the processor would mispredict half of the time.
+                slot += back;
+                slot += slot >> 31 & size;
             }
-            taken[slot >> 6] |= 1L << slot;
-            int after = slot + step;
-            next[place] = after >= size ? after - size : after;
+            bits[slot >> 6] |= 1L << slot;
+            int after = slot + back;
+            next[place] = after + (after >> 31 & size);
             return slot;
         }
     }

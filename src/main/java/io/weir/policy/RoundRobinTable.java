@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.policy;
 
-import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -79,12 +78,12 @@ public final class RoundRobinTable {
         return phases;
     }
 
-    private static int divisor(int[] numbers) {
-        return Math.max(
-                1,
-                Arrays.stream(numbers)
-                        .mapToObj(BigInteger::valueOf)
-                        .reduce(BigInteger.ZERO, BigInteger::gcd)
-                        .intValue());
+    /** Returns the greatest common divisor, or 1 if all numbers are 0. */
+    public static int divisor(int[] numbers) {
+        return Math.max(1, Arrays.stream(numbers).reduce(0, RoundRobinTable::divisor));
+    }
+
+    private static int divisor(int one, int other) {
+        return other == 0 ? one : divisor(other, one % other);
     }
 }

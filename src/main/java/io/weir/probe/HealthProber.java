@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -192,7 +191,7 @@ public final class HealthProber implements AutoCloseable {
 
     public Map<ProxyTarget, Standing> standings() {
         return runner.locked(() -> {
-            Map<ProxyTarget, Standing> all = new TreeMap<>();
+            Map<ProxyTarget, Standing> all = HashMap.newHashMap(watched.size());
             watched.forEach((target, entry) -> all.put(target, new Standing(entry.probe, entry.track, entry.last)));
             return all;
         });

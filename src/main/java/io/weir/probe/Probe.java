@@ -55,7 +55,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     /** Returns how the check connects. {@link #behind} stores the proxy as an annotation on the expected codes. */
     ClientPath way() {
         List<Proxy> behind = AnnotatedList.note(check.expectedCodes(), List.of());
-        Optional<Proxy> proxy = behind.stream().findFirst();
+        Optional<Proxy> proxy = behind.isEmpty() ? Optional.empty() : Optional.of(behind.getFirst());
         ClientPath path =
                 proxy.filter(this::followsClientsOf).map(ClientPath::of).orElse(ClientPath.PLAIN);
         ProxyProtocol version =
@@ -79,11 +79,12 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof Probe probe
-                && target.equals(probe.target)
-                && name.equals(probe.name)
-                && check.equals(probe.check)
-                && way().equals(probe.way());
+        return this == other
+                || other instanceof Probe probe
+                        && target.equals(probe.target)
+                        && name.equals(probe.name)
+                        && check.equals(probe.check)
+                        && way().equals(probe.way());
     }
 
     @Override

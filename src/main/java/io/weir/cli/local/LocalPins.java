@@ -81,7 +81,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
                 }
                 new Announcements(pinPath).withdraw();
                 List<String> done = Detach.everythingUnder(pinPath);
-                ReloadRecord.open(ReloadRecord.of(pinPath)).remove(); // a killed node leaves this file behind
+                new ReloadRecord(ReloadRecord.of(pinPath)).remove(); // a killed node leaves this file behind
                 RuntimeFile.removeAfterDetach(pinPath);
                 return done;
             }

@@ -26,6 +26,9 @@ final class MemberLists implements AutoCloseable {
 
     private final MappedArray members;
 
+    /** The number of slots of each target index in the table that is being written; otherwise all zero. */
+    private final int[] counts = new int[1 << Short.SIZE];
+
     MemberLists(MappedArray members) {
         this.members = members;
     }
@@ -36,12 +39,12 @@ final class MemberLists implements AutoCloseable {
             return;
         }
         BitSet accepting = new BitSet();
-        int[] slots = contents.toArray();
-        int[] counts = new int[Arrays.stream(slots).max().orElse(0) + 1];
-        for (int target : slots) {
-            accepting.set(target);
-            counts[target]++;
+        for (int target : contents.toArray()) {
+            if (counts[target]++ == 0) {
+                accepting.set(target);
+            }
         }
+        short[] weights = takeWeights(accepting);
         int[] listed = IntStream.concat(
                         accepting.stream(), contents.staying().stream().mapToInt(Integer::intValue))
                 .toArray();
@@ -54,15 +57,17 @@ final class MemberLists implements AutoCloseable {
         }
         members.writeShorts(first(slice), list);
         if (listed.length + accepting.cardinality() <= capacity(slice)) {
-            members.writeShorts(first(slice) + list.length, weights(accepting, counts));
+            members.writeShorts(first(slice) + list.length, weights);
         }
     }
 
-    /** Returns each target's number of slots in the Maglev table, scaled to 16 bits. */
-    private static short[] weights(BitSet targets, int[] slots) {
-        int divisor = Math.ceilDiv(Arrays.stream(slots).max().orElseThrow(), UNLISTED);
+    /** Returns each target's number of slots in the Maglev table, scaled to 16 bits, and resets {@link #counts}. */
+    private short[] takeWeights(BitSet targets) {
+        int divisor = Math.ceilDiv(
+                targets.stream().map(target -> counts[target]).max().orElseThrow(), UNLISTED);
         ShortBuffer weights = ShortBuffer.allocate(targets.cardinality());
-        targets.stream().forEach(target -> weights.put((short) Math.ceilDiv(slots[target], divisor)));
+        targets.stream().forEach(target -> weights.put((short) Math.ceilDiv(counts[target], divisor)));
+        Arrays.fill(counts, targets.nextSetBit(0), targets.length(), 0);
         return weights.array();
     }
 

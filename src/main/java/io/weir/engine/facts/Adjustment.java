@@ -44,15 +44,6 @@ public record Adjustment(
         exclusions = List.copyOf(exclusions);
     }
 
-    private static Adjustment of(Candidate candidate, boolean isDraining, UnhealthyOrigin doubt) {
-        return new Adjustment(
-                candidate.exclusions(),
-                candidate.halfOpenShare(),
-                candidate.recoveryPercent(),
-                isDraining && candidate.exclusions().equals(List.of(Exclusion.DRAINED)),
-                doubt);
-    }
-
     /** Whether the target has failed this node's checks, or the operator has declared it down. */
     public boolean hasFailed() {
         return exclusions.stream()
@@ -80,8 +71,7 @@ public record Adjustment(
         if (adjusted.isEmpty()) {
             return Map.of();
         }
-        Map<String, CircuitBreaker> breakers = new HashMap<>();
-        desired.proxies().forEach(proxy -> breakers.put(proxy.name(), proxy.circuitBreaker(desired.settings())));
+        Map<String, CircuitBreaker> breakers = TargetFold.breakers(desired);
         Map<ProxyTarget, Adjustment> all = new HashMap<>();
         for (ProxyTarget target : adjusted) {
             CircuitBreaker breaker = breakers.get(target.proxy());
@@ -89,10 +79,12 @@ public record Adjustment(
                 UnhealthyOrigin doubt =
                         conditions.forced().containsKey(target) ? UnhealthyOrigin.NONE : checks.doubt(target);
                 Candidate candidate = candidate(target, conditions, checks, breaker, desired, now);
-                Adjustment adjustment = of(
-                        doubt == UnhealthyOrigin.UNCHECKED ? candidate.excluded(UNCHECKED) : candidate,
-                        conditions.drains().get(target) instanceof Drain.Draining,
-                        doubt);
+                candidate = doubt == UnhealthyOrigin.UNCHECKED ? candidate.excluded(UNCHECKED) : candidate;
+                List<Exclusion> exclusions = candidate.exclusions();
+                boolean keepsDatagrams = conditions.drains().get(target) instanceof Drain.Draining
+                        && exclusions.equals(List.of(Exclusion.DRAINED));
+                Adjustment adjustment = new Adjustment(
+                        exclusions, candidate.halfOpenShare(), candidate.recoveryPercent(), keepsDatagrams, doubt);
                 if (!adjustment.equals(NONE)) {
                     all.put(target, adjustment);
                 }

@@ -73,10 +73,6 @@ final class ConditionCopies {
         return conditions.withBackSince(left);
     }
 
-    static <K, V> Map<K, V> plus(Map<K, V> map, K key, V value) {
-        return merged(map, Map.of(key, value));
-    }
-
     static <K, V> Map<K, V> merged(Map<K, V> earlier, Map<K, V> later) {
         Map<K, V> all = new HashMap<>(earlier);
         all.putAll(later);

@@ -17,16 +17,12 @@ import io.weir.model.ProxyOption;
 import io.weir.model.Rules;
 import io.weir.model.SourceRoute;
 import io.weir.model.SourceRoute.Source;
-import java.util.Collections;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.IntStream;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** Rejects a configuration that is inconsistent or that this node cannot run. Only the first problem is reported. */
 final class ConfigValidation {
@@ -43,25 +39,22 @@ final class ConfigValidation {
      */
     static Desired checked(Desired desired, State state) {
         List<Proxy> before = state.desired().map(Desired::proxies).orElse(List.of());
-        int[] positions = Alignment.of(before, desired.proxies());
-        List<Proxy> fresh = IntStream.range(0, positions.length)
-                .filter(i -> positions[i] < 0)
-                .mapToObj(desired.proxies()::get)
-                .toList();
-        Set<Proxy> unseen = Collections.newSetFromMap(new IdentityHashMap<>());
-        unseen.addAll(fresh);
-        Map<String, Proxy> named = named(fresh, before);
+
+        Map<String, Proxy> named = before.stream().collect(Collectors.toMap(Proxy::name, proxy -> proxy));
+        Predicate<Proxy> isFresh = proxy -> named.get(proxy.name()) != proxy;
+        List<Proxy> fresh = desired.proxies().stream().filter(isFresh).toList();
         fresh.forEach(ConfigValidation::refuseSniWithoutTcp);
-        refuseAgainstPoolRules(desired, state, unseen);
+        refuseAgainstPoolRules(desired, state, isFresh);
         Rules.check(
                 desired.proxies(),
                 desired.settings(),
-                proxy -> Optional.ofNullable(unseen.contains(proxy) ? named.get(proxy.name()) : proxy),
+                proxy -> Optional.ofNullable(named.get(proxy.name())),
                 contradiction -> {
                     throw refusal(contradiction, desired.proxies());
                 });
         fresh.forEach(proxy -> refuseUnresolved(proxy, Optional.ofNullable(named.get(proxy.name())), state.observed()));
-        if (fresh.stream().anyMatch(proxy -> proxy.names().findAny().isPresent())) {
+        if (!state.observed().names().isEmpty()
+                && fresh.stream().anyMatch(proxy -> proxy.names().findAny().isPresent())) {
             refuseTooManyAddresses(desired, state.observed());
         }
         return desired;
@@ -104,15 +97,6 @@ final class ConfigValidation {
         }
     }
 
-    /** Finds the previous version of each changed proxy. The result is keyed by proxy name. */
-    private static Map<String, Proxy> named(List<Proxy> fresh, List<Proxy> before) {
-        Set<String> names = new HashSet<>();
-        fresh.forEach(proxy -> names.add(proxy.name()));
-        Map<String, Proxy> named = new HashMap<>();
-        before.stream().filter(proxy -> names.contains(proxy.name())).forEach(proxy -> named.put(proxy.name(), proxy));
-        return named;
-    }
-
     private static void refuseSniWithoutTcp(Proxy proxy) {
         if (!proxy.sniRoutes().isEmpty() && !proxy.listen().protocols().contains(Protocol.TCP)) {
             throw new RefusedException(
@@ -124,13 +108,13 @@ final class ConfigValidation {
      * Checks proxies against the {@link PoolRules}. After a change of the global settings, all proxies are checked.
      * Otherwise only changed proxies are, and those with persistence or access lists, whose rules span proxies.
      */
-    private static void refuseAgainstPoolRules(Desired desired, State state, Set<Proxy> fresh) {
+    private static void refuseAgainstPoolRules(Desired desired, State state, Predicate<Proxy> isFresh) {
         boolean hasSameSettings = state.desired()
                 .filter(before -> before.settings() == desired.settings())
                 .isPresent();
         PoolRules rules = new PoolRules(desired.settings());
         for (Proxy proxy : desired.proxies()) {
-            if (!hasSameSettings || fresh.contains(proxy) || PoolRules.dependsOnOthers(proxy)) {
+            if (!hasSameSettings || isFresh.test(proxy) || PoolRules.dependsOnOthers(proxy)) {
                 rules.violations(proxy).stream().findFirst().ifPresent(found -> {
                     throw new RefusedException(Reason.INVALID_GROUP, "proxy '" + proxy.name() + "': " + found.text());
                 });

@@ -6,8 +6,6 @@ import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyTarget;
-import io.weir.model.SniRoute;
-import io.weir.model.SourceRoute;
 import io.weir.model.Target;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -55,37 +53,17 @@ final class ConfiguredTargets {
     }
 
     private static Set<Endpoint> gone(Proxy before, Optional<Proxy> after, Observed observed) {
-        List<SourceRoute> routes = after.map(Proxy::sourceRoutes).orElse(List.of());
-        List<SniRoute> sniRoutes = after.map(Proxy::sniRoutes).orElse(List.of());
+        List<Group> earlier = before.groups().toList();
+        List<Group> later = after.map(proxy -> proxy.groups().toList()).orElse(List.of());
         Set<Endpoint> gone = new HashSet<>();
-        if (after.isEmpty() || after.get().defaultGroup() != before.defaultGroup()) {
-            addAll(gone, before.defaultGroup(), observed);
+        for (Group group : Alignment.missing(earlier, Alignment.of(earlier, later))) {
+            group.targets().forEach(target -> gone.addAll(TargetEndpoints.endpoints(target, observed)));
         }
-        missing(before.sourceRoutes(), routes).forEach(route -> addAll(gone, route.group(), observed));
-        missing(before.sniRoutes(), sniRoutes).forEach(route -> addAll(gone, route.group(), observed));
-        after.ifPresent(proxy -> removeAll(gone, proxy.defaultGroup(), observed));
-        for (int i = 0; i < routes.size() && !gone.isEmpty(); i++) {
-            removeAll(gone, routes.get(i).group(), observed);
-        }
-        for (int i = 0; i < sniRoutes.size() && !gone.isEmpty(); i++) {
-            removeAll(gone, sniRoutes.get(i).group(), observed);
+        for (int i = 0; i < later.size() && !gone.isEmpty(); i++) {
+            for (Target target : later.get(i).targets()) {
+                TargetEndpoints.endpoints(target, observed).forEach(gone::remove);
+            }
         }
         return gone;
-    }
-
-    private static <R> List<R> missing(List<R> before, List<R> after) {
-        return Alignment.missing(before, Alignment.of(before, after));
-    }
-
-    private static void addAll(Set<Endpoint> endpoints, Group group, Observed observed) {
-        for (Target target : group.targets()) {
-            endpoints.addAll(TargetEndpoints.endpoints(target, observed));
-        }
-    }
-
-    private static void removeAll(Set<Endpoint> endpoints, Group group, Observed observed) {
-        for (Target target : group.targets()) {
-            TargetEndpoints.endpoints(target, observed).forEach(endpoints::remove);
-        }
     }
 }

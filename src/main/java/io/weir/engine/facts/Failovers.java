@@ -98,8 +98,8 @@ public final class Failovers {
     private boolean serves(String proxy, TargetStatus target) {
         return !(target.reason() instanceof Weights.Reason.Excluded)
                 && target.endpoint()
-                        .map(endpoint ->
-                                adjustment(new ProxyTarget(proxy, endpoint)).exclusions())
+                        .map(endpoint -> state.adjustment(new ProxyTarget(proxy, endpoint))
+                                .exclusions())
                         .filter(exclusions -> exclusions.stream().allMatch(Exclusion.FAILED_OVER::equals))
                         .isPresent();
     }
@@ -111,12 +111,9 @@ public final class Failovers {
         boolean decidesAlone = state.drainingPeers().isEmpty()
                 || !sync.health()
                 || state.conditions().forced().containsKey(target);
-        return adjustment(target).hasFailed() && (decidesAlone || state.checks().isFailedForPeer(target))
+        return state.adjustment(target).hasFailed()
+                        && (decidesAlone || state.checks().isFailedForPeer(target))
                 || state.conditions().circuits().get(target) instanceof Circuit.Open;
-    }
-
-    private Adjustment adjustment(ProxyTarget target) {
-        return state.adjustments().getOrDefault(target, Adjustment.NONE);
     }
 
     private void begin(ProxyTarget target) {

@@ -1,8 +1,6 @@
 package io.weir.engine.facts;
 
-import io.weir.engine.Conditions;
 import io.weir.engine.facts.PeerFacts.Elsewhere;
-import io.weir.model.CircuitBreaker;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
@@ -90,20 +88,20 @@ final class PeerFold {
 
     private static State circuits(State state, ClusterUpdate update, long now) {
         Map<ProxyTarget, SharedFact.Circuit> known = new HashMap<>(state.peers().circuits());
-        Conditions conditions = state.conditions();
-        for (Map.Entry<ProxyTarget, SharedFact.Circuit> entry :
-                update.circuits().entrySet()) {
-            ProxyTarget target = entry.getKey();
-            SharedFact.Circuit fact = entry.getValue();
+        Map<ProxyTarget, Circuit> next = new HashMap<>();
+        update.circuits().forEach((target, fact) -> {
             if (!fact.equals(known.put(target, fact))) {
-                CircuitBreaker breaker = state.breaker(target);
-                Circuit before = conditions.circuits().getOrDefault(target, Circuit.CLOSED);
-                conditions = TargetFold.with(conditions, target, before.on(event(fact, update), breaker, now), now);
+                Circuit before = state.conditions().circuits().getOrDefault(target, Circuit.CLOSED);
+                next.put(
+                        target,
+                        before.on(event(fact, update), state.breaker(target), now)
+                                .state());
             }
-        }
-        return known.equals(state.peers().circuits())
+        });
+        return next.isEmpty()
                 ? state
-                : state.with(conditions).with(state.peers().withCircuits(known));
+                : state.with(TargetFold.with(state.conditions(), next, now))
+                        .with(state.peers().withCircuits(known));
     }
 
     private static Circuit.Event event(SharedFact.Circuit fact, ClusterUpdate update) {

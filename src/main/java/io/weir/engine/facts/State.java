@@ -92,6 +92,10 @@ public record State(
                 .orElse(CircuitBreaker.DEFAULT);
     }
 
+    public Adjustment adjustment(ProxyTarget target) {
+        return adjustments.getOrDefault(target, Adjustment.NONE);
+    }
+
     public Optional<Map<String, Event.Link>> links() {
         return observed.links();
     }
@@ -117,7 +121,7 @@ public record State(
             changed = changed.with(changed.checks.only(
                     target -> !unchecked.contains(target.proxy()) || !checks.is(target, HealthTrack.Status.UNKNOWN)));
         }
-        if (!isChecking(other)) {
+        if (checked(other).isEmpty()) {
             return changed;
         }
         return changed.withUnchecked(desired.map(before -> ConfiguredTargets.removed(other, before, observed))
@@ -139,7 +143,7 @@ public record State(
             return changed;
         }
         Set<ProxyTarget> added = new HashSet<>();
-        desired.filter(State::isChecking).ifPresent(known -> {
+        desired.filter(known -> !checked(known).isEmpty()).ifPresent(known -> {
             added.addAll(ConfiguredTargets.of(known, other));
             added.removeAll(ConfiguredTargets.of(known, observed));
         });
@@ -199,10 +203,6 @@ public record State(
         return with(ConditionCopies.only(conditions, kept))
                 .with(peers.only(kept))
                 .with(checks.only(kept));
-    }
-
-    private static boolean isChecking(Desired desired) {
-        return desired.proxies().stream().anyMatch(proxy -> proxy.isChecked(desired.settings()));
     }
 
     private static Set<String> checked(Desired desired) {

@@ -19,7 +19,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 
 /** Applies the events that concern individual targets: failed checks, counters, and the operator's commands. */
 final class TargetFold {
@@ -28,36 +30,30 @@ final class TargetFold {
 
     /** Counts failed health checks as errors for the circuit breakers. {@code state.desired()} must be present. */
     static Conditions failed(State state, Event.ChecksFailed failed, long now) {
-        Conditions conditions = state.conditions();
-        Desired desired = state.desired().orElseThrow();
-        for (Proxy proxy : desired.proxies()) {
-            CircuitBreaker breaker = proxy.circuitBreaker(desired.settings());
-            for (Map.Entry<ProxyTarget, Long> entry : failed.targets().entrySet()) {
-                if (breaker.enabled() && entry.getKey().proxy().equals(proxy.name())) {
-                    Sample sample = Sample.of(0, 0, 0, 0, 0, entry.getValue());
-                    conditions = counted(conditions, entry.getKey(), sample, breaker, now);
-                }
-            }
-        }
-        return conditions;
+        Map<String, CircuitBreaker> breakers = breakers(state.requireDesired());
+        Map<ProxyTarget, Sample> samples = new HashMap<>();
+        failed.targets().forEach((target, checks) -> samples.put(target, Sample.of(0, 0, 0, 0, 0, checks)));
+        samples.keySet()
+                .removeIf(target -> !breakers.getOrDefault(target.proxy(), CircuitBreaker.DEFAULT)
+                        .enabled());
+        return sampled(state, samples, now);
     }
 
     /** Updates circuit breakers and drains from the data path's counters. {@code state.desired()} must be present. */
     static Conditions counted(State state, Event.Counted counted, long now) {
-        Conditions before = state.conditions();
-        Desired desired = state.desired().orElseThrow();
-        Conditions conditions = before;
+        Desired desired = state.requireDesired();
+        Set<String> withCircuits = state.conditions().circuits().keySet().stream()
+                .map(ProxyTarget::proxy)
+                .collect(Collectors.toSet());
+        Map<ProxyTarget, Sample> samples = new HashMap<>();
         for (Proxy proxy : desired.proxies()) {
-            CircuitBreaker breaker = proxy.circuitBreaker(desired.settings());
-            if (breaker.enabled() || hasCircuits(before, proxy)) {
-                for (Endpoint endpoint :
-                        TargetEndpoints.endpoints(proxy, state.observed()).toList()) {
-                    ProxyTarget target = new ProxyTarget(proxy.name(), endpoint);
-                    Sample sample = counted.samples().getOrDefault(target, Sample.NONE);
-                    conditions = counted(conditions, target, sample, breaker, now);
-                }
+            if (proxy.circuitBreaker(desired.settings()).enabled() || withCircuits.contains(proxy.name())) {
+                TargetEndpoints.endpoints(proxy, state.observed())
+                        .map(endpoint -> new ProxyTarget(proxy.name(), endpoint))
+                        .forEach(target -> samples.put(target, counted.samples().getOrDefault(target, Sample.NONE)));
             }
         }
+        Conditions conditions = sampled(state, samples, now);
         Map<ProxyTarget, Drain> drains = new HashMap<>(conditions.drains());
         counted.remaining()
                 .forEach((target, remaining) -> drains.computeIfPresent(
@@ -71,36 +67,44 @@ final class TargetFold {
         return new Drain.Event.Counted(here + peers.remaining(target), peers.uncounted(target));
     }
 
-    private static boolean hasCircuits(Conditions conditions, Proxy proxy) {
-        return conditions.circuits().keySet().stream()
-                .anyMatch(target -> target.proxy().equals(proxy.name()));
+    static Map<String, CircuitBreaker> breakers(Desired desired) {
+        return desired.proxies().stream()
+                .collect(Collectors.toMap(Proxy::name, proxy -> proxy.circuitBreaker(desired.settings())));
     }
 
-    private static Conditions counted(
-            Conditions conditions, ProxyTarget target, Sample sample, CircuitBreaker breaker, long now) {
-        Circuit before = conditions.circuits().getOrDefault(target, Circuit.CLOSED);
-        return with(conditions, target, before.on(new Circuit.Event.Counted(sample), breaker, now), now);
+    private static Conditions sampled(State state, Map<ProxyTarget, Sample> samples, long now) {
+        Map<String, CircuitBreaker> breakers = breakers(state.requireDesired());
+        Map<ProxyTarget, Circuit> next = new HashMap<>();
+        samples.forEach((target, sample) -> next.put(
+                target,
+                state.conditions()
+                        .circuits()
+                        .getOrDefault(target, Circuit.CLOSED)
+                        .on(
+                                new Circuit.Event.Counted(sample),
+                                breakers.getOrDefault(target.proxy(), CircuitBreaker.DEFAULT),
+                                now)
+                        .state()));
+        return with(state.conditions(), next, now);
     }
 
     /**
-     * Applies a state change of a circuit breaker. When the circuit closes, the target begins slow start. A closed
+     * Applies new states of circuit breakers. When a circuit closes, its target begins slow start. A closed
      * circuit without errors is the default, so it is not stored.
      */
-    static Conditions with(Conditions conditions, ProxyTarget target, Transition<Circuit> to, long now) {
-        Circuit before = conditions.circuits().getOrDefault(target, Circuit.CLOSED);
-        Circuit after = to.state();
-        if (after.equals(before)) {
-            return conditions;
-        }
-        Conditions changed = conditions.withCircuits(
-                after.equals(Circuit.CLOSED)
-                        ? ConditionCopies.minus(conditions.circuits(), target)
-                        : ConditionCopies.plus(conditions.circuits(), target, after));
-        boolean isClosed = after instanceof Circuit.Closed;
-        if (isClosed && !(before instanceof Circuit.Closed)) {
-            return changed.withBackSince(ConditionCopies.plus(changed.backSince(), target, now));
-        }
-        return isClosed ? changed : changed.withBackSince(ConditionCopies.minus(changed.backSince(), target));
+    static Conditions with(Conditions conditions, Map<ProxyTarget, Circuit> next, long now) {
+        Map<ProxyTarget, Circuit> circuits = new HashMap<>(conditions.circuits());
+        Map<ProxyTarget, Long> backSince = new HashMap<>(conditions.backSince());
+        next.forEach((target, after) -> {
+            Circuit before = circuits.getOrDefault(target, Circuit.CLOSED);
+            circuits.compute(target, (_, _) -> after.equals(Circuit.CLOSED) ? null : after);
+            if (after instanceof Circuit.Closed && !(before instanceof Circuit.Closed)) {
+                backSince.put(target, now);
+            } else if (!(after instanceof Circuit.Closed) && !after.equals(before)) {
+                backSince.remove(target);
+            }
+        });
+        return conditions.withCircuits(circuits).withBackSince(backSince);
     }
 
     static Conditions forced(State state, Event.ForceHealth force) {
@@ -183,7 +187,7 @@ final class TargetFold {
                     .getOrDefault(target, Circuit.CLOSED)
                     .on(force.action().event(), state.breaker(target), now);
             note(refusals, target, to);
-            conditions = with(conditions, target, to, now);
+            conditions = with(conditions, Map.of(target, to.state()), now);
             if (force.action() == Event.CircuitAction.RESET) { // a reset skips slow start
                 conditions = conditions.withBackSince(ConditionCopies.minus(conditions.backSince(), target));
             }

@@ -72,7 +72,7 @@ public record Image(
         }
 
         public static Slots of(int... targets) {
-            return new Slots(PackedIndices.copyOf(targets), List.of());
+            return new Slots(new PackedIndices(targets.clone()), List.of());
         }
 
         public int[] toArray() {
@@ -193,10 +193,6 @@ public record Image(
         private PackedIndices(int[] values) {
             this.values = values;
             this.hash = Arrays.hashCode(values); // same result as List.hashCode()
-        }
-
-        static PackedIndices copyOf(int[] values) {
-            return new PackedIndices(values.clone());
         }
 
         static PackedIndices copyOf(List<Integer> values) {

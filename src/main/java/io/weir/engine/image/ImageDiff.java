@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,6 +37,11 @@ public final class ImageDiff {
     private final Image installed;
     private final Image image;
     private final List<Write> writes = new ArrayList<>();
+
+    /** Each key's text is built only once, because a sort of ten thousand routes would need it far more often. */
+    private final Map<Object, String> texts = new IdentityHashMap<>();
+
+    private final Comparator<Object> byText = Comparator.comparing(key -> texts.computeIfAbsent(key, Object::toString));
 
     private ImageDiff(Image installed, Image image) {
         this.installed = installed;
@@ -70,23 +76,20 @@ public final class ImageDiff {
                 writes.add(new Write.PutPort(port, before | bits));
             }
         });
-        puts(installed.routes(), image.routes(), PRECEDENCE.thenComparing(Object::toString), ImageDiff::put);
-        puts(installed.services(), image.services(), Comparator.comparing(Object::toString), Write.PutService::new);
+        puts(installed.routes(), image.routes(), PRECEDENCE.thenComparing(byText), ImageDiff::put);
+        puts(installed.services(), image.services(), byText, Write.PutService::new);
         puts(installed.hooks(), image.hooks(), Comparator.naturalOrder(), Write.Attach::new);
     }
 
     private void removals() {
-        removes(installed.hooks(), image.hooks(), Comparator.naturalOrder(), Write.Detach::new);
-        removes(
-                installed.services(),
-                image.services(),
-                Comparator.comparing(Object::toString),
-                Write.RemoveService::new);
+        removes(installed.hooks(), image.hooks(), Comparator.naturalOrder(), Write.Detach::new, _ -> true);
+        removes(installed.services(), image.services(), byText, Write.RemoveService::new, _ -> true);
         removes(
                 installed.routes(),
                 image.routes(),
-                PRECEDENCE.reversed().thenComparing(Object::toString),
-                ImageDiff::removal);
+                PRECEDENCE.reversed().thenComparing(byText),
+                ImageDiff::removal,
+                _ -> true);
         new TreeMap<>(SharedMap.without(installed.ports(), image.ports())).forEach((port, before) -> {
             int bits = image.ports().getOrDefault(port, 0);
             if ((before & ~bits) != 0) {
@@ -144,11 +147,6 @@ public final class ImageDiff {
 
     private static Write emptied(GroupKey key) {
         return new Write.PutGroup(key, Slice.EMPTY);
-    }
-
-    private <K, V> void removes(
-            Map<K, V> before, Map<K, V> after, Comparator<? super K> order, Function<K, Write> write) {
-        removes(before, after, order, write, key -> true);
     }
 
     private <K, V> void removes(

@@ -58,23 +58,16 @@ final class Mailbox {
      */
     static List<List<PendingCommand>> batches(List<PendingCommand> commands) {
         List<List<PendingCommand>> batches = new ArrayList<>();
-        List<PendingCommand> batch = new ArrayList<>();
+        boolean followsAlone = true;
         for (PendingCommand command : commands) {
             boolean alone = command.event() instanceof Event.Replace;
-            if (alone && !batch.isEmpty()) {
-                batches.add(batch);
-                batch = new ArrayList<>();
+            if (alone || followsAlone) {
+                batches.add(new ArrayList<>());
             }
-            batch.add(command);
-            if (alone) {
-                batches.add(batch);
-                batch = new ArrayList<>();
-            }
+            batches.getLast().add(command);
+            followsAlone = alone;
         }
-        if (batches.isEmpty() || !batch.isEmpty()) {
-            batches.add(batch);
-        }
-        return batches;
+        return batches.isEmpty() ? List.of(List.of()) : batches;
     }
 
     synchronized List<PendingCommand> takeCommands(int limit) {

@@ -39,11 +39,6 @@ final class PeriodicCounts {
     /** The previous reading for circuit breakers, by target index. */
     private Map<Integer, Reading> previous = Map.of();
 
-    /** The configuration that was last searched for circuit breakers. {@code hasBreakers} caches the result. */
-    private Optional<Desired> searched = Optional.empty();
-
-    private boolean hasBreakers;
-
     /** The ids that targets and proxies have in the BPF maps. Removed targets are included until their id is freed. */
     private record Numbers(Map<Integer, Endpoint> targets, Map<String, Integer> proxies) {
         static Numbers of(Optional<ImagePlan> plan) {
@@ -221,13 +216,11 @@ final class PeriodicCounts {
         return remaining;
     }
 
-    private boolean wantsCircuits(State state, Desired desired) {
-        if (searched.isEmpty() || searched.get() != desired) {
-            searched = Optional.of(desired);
-            hasBreakers = desired.proxies().stream()
-                    .anyMatch(proxy -> proxy.circuitBreaker(desired.settings()).enabled());
-        }
-        return hasBreakers || !state.conditions().circuits().isEmpty();
+    private static boolean wantsCircuits(State state, Desired desired) {
+        return !state.conditions().circuits().isEmpty()
+                || desired.proxies().stream()
+                        .anyMatch(proxy ->
+                                proxy.circuitBreaker(desired.settings()).enabled());
     }
 
     private static boolean wantsDrains(State state) {

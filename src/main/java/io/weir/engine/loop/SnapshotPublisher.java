@@ -96,15 +96,11 @@ final class SnapshotPublisher {
                 lastError.or(installer::hookError),
                 errors,
                 refusals);
-        publishRouteChanges(before, latest);
-        publishNotices(before, latest, state.checks());
-    }
-
-    private void publishRouteChanges(Snapshot before, Snapshot after) {
-        List<RouteChange> changes = routes.hasListeners() ? RouteChanges.between(before, after) : List.of();
+        List<RouteChange> changes = routes.hasListeners() ? RouteChanges.between(before, latest) : List.of();
         if (!changes.isEmpty()) {
             routes.tell(changes);
         }
+        publishNotices(before, latest, state.checks());
     }
 
     private void publishNotices(Snapshot before, Snapshot after, CheckResults checks) {

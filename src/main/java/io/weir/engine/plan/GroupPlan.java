@@ -96,7 +96,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
                         new Backups.Member(unresolved, UnhealthyOrigin.NONE, isBackup, position)));
             }
             for (Endpoint endpoint : endpoints) {
-                Adjustment adjustment = adjustment(proxy.name(), endpoint, state);
+                Adjustment adjustment = state.adjustment(new ProxyTarget(proxy.name(), endpoint));
                 Candidate candidate = adjustment.applied(
                         isReachable(endpoint, state) ? configured : configured.excluded(Exclusion.NO_INTERFACE));
                 places.add(new Place(
@@ -159,6 +159,9 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
             int[] members = IntStream.range(0, effective.length)
                     .filter(i -> places.get(i).endpoint().map(clientFamily).orElse(family) == family)
                     .toArray();
+            if (members.length == 0) {
+                continue;
+            }
             List<Backups.Member> all =
                     Arrays.stream(members).mapToObj(i -> places.get(i).member()).toList();
             List<Candidate> group = UnhealthyOrigin.readmitted(
@@ -177,12 +180,6 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
 
     private static boolean isLast(Effective effective) {
         return effective.reason() instanceof Weights.Reason.Excluded excluded && excluded.isLast();
-    }
-
-    private static Adjustment adjustment(String proxy, Endpoint endpoint, State state) {
-        return state.adjustments().isEmpty()
-                ? Adjustment.NONE
-                : state.adjustments().getOrDefault(new ProxyTarget(proxy, endpoint), Adjustment.NONE);
     }
 
     /** Whether the endpoint is usable. A link-local address is usable only if its interface exists. */
@@ -219,10 +216,12 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
             }
         }
         List<Integer> sizes = members.isEmpty() ? List.of() : TableSize.choices(Arrays.copyOf(configured, different));
+        int[] weights = members.stream().mapToInt(Member::weight).toArray();
         if (order == TableOrder.ROUND_ROBIN && !members.isEmpty()) {
-            sizes = RoundRobinTable.sizes(
-                    members.stream().mapToInt(Member::weight).toArray(), sizes);
+            sizes = RoundRobinTable.sizes(weights, sizes);
         }
+        int divisor = RoundRobinTable.divisor(weights); // weights in the same proportion need the same table
+        members.replaceAll(member -> new Member(member.endpoint(), member.weight() / divisor));
         return new TableDemand(List.copyOf(members), sizes, order);
     }
 }

@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /** Decides to which interfaces the data path should be attached, and why. */
 public final class Hooks {
@@ -88,14 +87,6 @@ public final class Hooks {
             names.add(LOOPBACK);
         }
         return names;
-    }
-
-    static Set<Integer> listening(State state) {
-        return state.desired().orElseThrow().proxies().stream()
-                .flatMap(proxy -> state.observed().interfaces(proxy).stream())
-                .flatMap(name -> link(state, name).stream())
-                .map(Event.Link::index)
-                .collect(Collectors.toSet());
     }
 
     /** Whether the interface is attached only because the routing table shows that replies arrive on it. */

@@ -52,7 +52,6 @@ public record Ids(
      * @param byKey finds a table by its targets and weights
      * @param bySlots finds a table by its contents
      * @param uses the contents and the reference count of each table
-     * @param sizes how many tables have each size
      * @param orphans the tables that were found in the BPF array after a restart, and that no target group uses yet
      * @param freed the time at which each slice was freed. A packet in flight may still read these slices
      * @param space the parts of the array that are in use
@@ -61,7 +60,6 @@ public record Ids(
             SharedMap<TableKey, Slice> byKey,
             SharedMap<Slots, Slice> bySlots,
             SharedMap<Slice, TableUse> uses,
-            Map<Integer, Integer> sizes,
             Map<Slots, Slice> orphans,
             Map<Slice, Long> freed,
             SliceSpace space) {}
@@ -187,14 +185,10 @@ public record Ids(
     private static Tables recoveredTables(Image image) {
         Map<Slots, Slice> orphans = new HashMap<>();
         image.slots().forEach((slice, slots) -> orphans.putIfAbsent(slots, slice));
-        Map<Integer, Integer> sizes = new HashMap<>();
+
         SliceSpace space = new SliceSpace();
-        orphans.values().forEach(slice -> {
-            sizes.merge(slice.size(), 1, Integer::sum);
-            space.take(slice);
-        });
-        return new Tables(
-                SharedMap.empty(), SharedMap.copyOf(orphans), SharedMap.empty(), sizes, orphans, Map.of(), space);
+        orphans.values().forEach(space::take);
+        return new Tables(SharedMap.empty(), SharedMap.copyOf(orphans), SharedMap.empty(), orphans, Map.of(), space);
     }
 
     private static Groups recoveredGroups(Image image) {

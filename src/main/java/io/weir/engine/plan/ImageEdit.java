@@ -23,7 +23,6 @@ import io.weir.model.Settings;
 import io.weir.model.SniRoute;
 import java.util.BitSet;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -91,12 +90,12 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
     Map<ServiceKey, Service> services(Settings settings) {
         SharedMap.Edit<ServiceKey, Service> edit =
                 SharedMap.copyOf(base.services()).edit();
-        Map<ServiceKey, Service> services = new HashMap<>();
+        parts.proxies().removed().forEach(part -> part.listeners().forEach(edit::remove));
         for (ProxyPart part : parts.proxies().added()) {
             int group = groups.of(part.defaultGroup().kind());
             Map<Protocol, Service> byProtocol = new EnumMap<>(Protocol.class);
             for (ServiceKey key : part.listeners()) {
-                services.put(
+                edit.put(
                         key,
                         byProtocol.computeIfAbsent(
                                 key.protocol(),
@@ -104,16 +103,11 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
                                         part.number(), group, ServiceOptions.of(part.proxy(), protocol, settings))));
             }
         }
-        parts.proxies()
-                .removed()
-                .forEach(part -> part.listeners().stream()
-                        .filter(key -> !services.containsKey(key))
-                        .forEach(edit::remove));
-        services.forEach(edit::put);
+
         Map<ServiceKey, Service> all = edit.done();
         requireRoom(all.size(), SERVICES, "listeners");
-        if (services.values().stream()
-                .anyMatch(service -> !service.options().sources().isEmpty())) {
+        if (parts.proxies().added().stream()
+                .anyMatch(part -> !part.proxy().sourceAddresses(settings).isEmpty())) {
             Stream<IpAddress> sources = all.values().stream().flatMap(service -> service.options().sources().stream());
             requireRoom((int) sources.distinct().count(), SOURCES, "source addresses");
         }
@@ -122,20 +116,14 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
     Map<Match, Route> routes(List<ProxyPart> proxies) {
         SharedMap.Edit<Match, Route> edit = SharedMap.copyOf(base.routes()).edit();
-        Map<Match, Route> routes = new HashMap<>();
+        parts.routes().removed().forEach(part -> part.keys().forEach(edit::remove));
         for (RoutePart part : parts.routes().added()) {
-            part.keys()
-                    .forEach(key -> routes.put(
-                            key,
-                            new Route(
-                                    groups.of(part.group().kind()), part.group().persistent())));
+            for (Match key : part.keys()) {
+                edit.put(
+                        key,
+                        new Route(groups.of(part.group().kind()), part.group().persistent()));
+            }
         }
-        parts.routes()
-                .removed()
-                .forEach(part -> part.keys().stream()
-                        .filter(key -> !routes.containsKey(key))
-                        .forEach(edit::remove));
-        routes.forEach(edit::put);
         Map<Match, Route> all = edit.done();
         int configured = 0;
         int served = 0;

@@ -15,10 +15,7 @@ import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -63,19 +60,15 @@ public final class ImagePlanner {
         Ids ids = previous.ids();
         this.targets = new TargetNumbers(ids.targets(), inMaps.targets().keySet());
         this.tables = new TableNumbers(ids.tables(), inMaps.groups().values(), now, targets::index);
+        Set<Integer> groupsInMaps = inMaps.usedGroups();
+        inMaps.groups().keySet().forEach(key -> groupsInMaps.add(key.group()));
         this.groups = new GroupNumbers(
                 ids.groups(),
-                numbers(inMaps),
+                groupsInMaps,
                 previous.isRecovered() ? ids.groups().numbers().keySet() : Set.of(),
                 tables,
                 now);
         this.proxyParts = new ProxyParts(state, difference, targets, tables);
-    }
-
-    private static Set<Integer> numbers(Image image) {
-        Set<Integer> numbers = new HashSet<>(image.usedGroups());
-        image.groups().keySet().forEach(key -> numbers.add(key.group()));
-        return numbers;
     }
 
     /**
@@ -106,43 +99,27 @@ public final class ImagePlanner {
                 tables.settled(),
                 groups.done(),
                 Ids.frozen(proxies),
-                ProxyNumbers.next(proxies, previous.ids()),
+                proxies.values().stream().reduce(previous.ids().nextProxy() - 1, Math::max) + 1,
                 listenerPorts.done());
         return plan(ids, goneSlices, listenerPorts.changed());
     }
 
     /** Allocates ids and tables. Runs before {@link #release}, so that an id that stays in use is never freed. */
     private void claim(Map<Proxy, ProxyPart> unaffected, Map<String, Integer> proxies) {
-        Map<String, ProxyPart> changed = changed(unaffected);
+        Map<String, ProxyPart> left = new LinkedHashMap<>();
+        previous.parts().forEach(part -> left.put(part.proxy().name(), part));
         for (Proxy proxy : desired.proxies()) {
+            ProxyPart before = left.remove(proxy.name());
             ProxyPart part = unaffected.get(proxy);
             if (part == null) {
                 int number = proxies.getOrDefault(proxy.name(), 0);
-                ProxyPart before = changed.remove(proxy.name());
+
                 part = before == null ? proxyParts.added(proxy, number) : proxyParts.changed(proxy, number, before);
             }
             parts.add(part);
         }
-        changed.values().forEach(proxyParts::removed);
+        left.values().forEach(proxyParts::removed);
         forEachUse(proxyParts.proxies().added(), proxyParts.routes().added(), groups::claim);
-    }
-
-    /** Returns the previous plan's entries for the proxies that were changed or removed since, by proxy name. */
-    private Map<String, ProxyPart> changed(Map<Proxy, ProxyPart> unaffected) {
-        Set<ProxyPart> kept = Collections.newSetFromMap(new IdentityHashMap<>());
-        for (Proxy proxy : desired.proxies()) {
-            ProxyPart part = unaffected.get(proxy);
-            if (part != null) {
-                kept.add(part);
-            }
-        }
-        Map<String, ProxyPart> changed = new LinkedHashMap<>();
-        for (ProxyPart part : previous.parts()) {
-            if (!kept.contains(part)) {
-                changed.put(part.proxy().name(), part);
-            }
-        }
-        return changed;
     }
 
     private void release() {
@@ -236,7 +213,9 @@ public final class ImagePlanner {
                 settings.control().rateLimits(),
                 ranges,
                 settings.guards().hashSeed().map(HashSeed::key).orElse(HashKey.NONE),
-                settings.guards().protectTargets() ? Hooks.listening(state) : Set.of(),
+                settings.guards().protectTargets()
+                        ? Retirements.listening(state, Map.of()).keySet()
+                        : Set.of(),
                 limits,
                 retirements.retiring());
     }

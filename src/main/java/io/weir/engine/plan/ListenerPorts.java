@@ -48,14 +48,16 @@ final class ListenerPorts {
      * @param gone the target indices that were just freed
      */
     void settle(List<ProxyPart> added, Map<PortRange, Set<Integer>> claimed, Set<Integer> gone) {
+        Map<PortRange, Integer> marks = new HashMap<>();
         for (ProxyPart part : added) {
             int bits = bits(part.proxy());
-            for (PortRange ports : part.proxy().listen().ports()) {
-                Set<Integer> targets = claimed.getOrDefault(ports, Set.of());
-                ListenerPort known = this.ports.get(ports);
-                put(ports, known == null ? new ListenerPort(bits, targets, Ids.IN_USE) : with(known, bits, targets));
-            }
+            part.proxy().listen().ports().forEach(range -> marks.merge(range, bits, (one, other) -> one | other));
         }
+        marks.forEach((range, bits) -> {
+            Set<Integer> targets = claimed.getOrDefault(range, Set.of());
+            ListenerPort known = ports.get(range);
+            put(range, known == null ? new ListenerPort(bits, targets, Ids.IN_USE) : with(known, bits, targets));
+        });
         before.forEach((port, known) -> {
             boolean idles = known.idleSince() != Ids.IN_USE;
             if (!inUse.contains(port) && !idles) {

@@ -49,25 +49,25 @@ final class ProxyNumbers {
             }
         }
         int next = previous.ids().nextProxy();
+        fresh.removeIf(proxy -> numbers.containsKey(proxy.name()));
+        boolean anyKnown =
+                fresh.stream().map(Proxy::name).anyMatch(previous.ids().proxies()::containsKey);
+        Set<Integer> inUse = anyKnown ? inUse(previous.image(), installed.image()) : Set.of();
         for (Proxy proxy : fresh) {
-            if (!numbers.containsKey(proxy.name())) {
-                Integer before = previous.ids().proxies().get(proxy.name());
-                boolean free = before != null
-                        && (serviceKeys(proxy, state).isEmpty()
-                                || !isInUse(before, previous.image()) && !isInUse(before, installed.image()));
-                numbers.put(proxy.name(), before != null && free && claimed.add(before) ? before : next++);
-            }
+            Integer before = previous.ids().proxies().get(proxy.name());
+            boolean free = before != null && (serviceKeys(proxy, state).isEmpty() || !inUse.contains(before));
+            numbers.put(proxy.name(), before != null && free && claimed.add(before) ? before : next++);
         }
         return numbers;
     }
 
-    private static boolean isInUse(int number, Image image) {
-        return image.services().values().stream().anyMatch(service -> service.proxy() == number)
-                || image.routes().keySet().stream().anyMatch(route -> route.proxy() == number);
-    }
-
-    static int next(Map<String, Integer> numbers, Ids before) {
-        return numbers.values().stream().reduce(before.nextProxy() - 1, Math::max) + 1;
+    private static Set<Integer> inUse(Image... images) {
+        Set<Integer> numbers = new HashSet<>();
+        for (Image image : images) {
+            image.services().forEach((_, service) -> numbers.add(service.proxy()));
+            image.routes().forEach((route, _) -> numbers.add(route.proxy()));
+        }
+        return numbers;
     }
 
     /**

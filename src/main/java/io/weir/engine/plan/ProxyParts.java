@@ -24,7 +24,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -111,11 +110,11 @@ final class ProxyParts {
 
         /** Whether a setting that affects weights has changed, so that even unchanged groups must be recomputed. */
         private final boolean hasNewWeightInputs;
-        /** Caches the computed weights of each target group, because several routes may share one group. */
-        private final Map<Group, GroupPlan> plans = new IdentityHashMap<>();
+        /** Caches the computed weights of each target group, because several routes may have the same targets. */
+        private final Map<Group, GroupPlan> plans = new HashMap<>();
 
         /** A separate cache for groups with session persistence, because their Maglev tables are different. */
-        private final Map<Group, GroupPlan> persistentPlans = new IdentityHashMap<>();
+        private final Map<Group, GroupPlan> persistentPlans = new HashMap<>();
 
         private final Set<RouteKey> keys = new HashSet<>();
 
@@ -139,10 +138,8 @@ final class ProxyParts {
                     before.map(ProxyPart::defaultGroup),
                     true,
                     true);
-            int[] positions = Alignment.of(
-                    before.map(last -> last.proxy().sourceRoutes()).orElse(List.of()), proxy.sourceRoutes());
-            boolean hasHosts = hasHosts(positions);
-            List<RoutePart.OfSource> made = before.isEmpty() ? routes() : routes(before.get(), positions, hasHosts);
+            boolean hasHosts = proxy.sourceRoutes().stream().anyMatch(route -> route.source() instanceof Source.Host);
+            List<RoutePart.OfSource> made = routes(hasHosts);
             List<RoutePart.OfName> named = sniRoutes();
             ProxyPart part = new ProxyPart(
                     proxy,
@@ -158,29 +155,15 @@ final class ProxyParts {
             return part;
         }
 
-        /** Whether any source route is given by host name. If the proxy had none before, checks only changed routes. */
-        private boolean hasHosts(int[] positions) {
-            boolean all = before.filter(ProxyPart::hasHosts).isPresent();
-            for (int i = 0; i < positions.length; i++) {
-                if ((all || positions[i] < 0) && proxy.sourceRoutes().get(i).source() instanceof Source.Host) {
-                    return true;
-                }
-            }
-            return false;
-        }
-
-        private List<RoutePart.OfSource> routes() {
-            List<RoutePart.OfSource> made = new ArrayList<>();
-            proxy.sourceRoutes().forEach(route -> made.add(route(route, Optional.empty(), false)));
-            return List.copyOf(made);
-        }
-
-        private List<RoutePart.OfSource> routes(ProxyPart before, int[] positions, boolean hasHosts) {
-            List<RoutePart.OfSource> all = before.routes();
-            boolean sameKeys = before.number() == number
-                    && before.listeners().isEmpty() == listeners.isEmpty()
-                    && !before.hasHosts()
-                    && !hasHosts;
+        private List<RoutePart.OfSource> routes(boolean hasHosts) {
+            List<RoutePart.OfSource> all = before.map(ProxyPart::routes).orElse(List.of());
+            int[] positions = Alignment.of(
+                    before.map(last -> last.proxy().sourceRoutes()).orElse(List.of()), proxy.sourceRoutes());
+            boolean sameKeys = !hasHosts
+                    && before.filter(last -> last.number() == number
+                                    && last.listeners().isEmpty() == listeners.isEmpty()
+                                    && !last.hasHosts())
+                            .isPresent();
             boolean holds =
                     sameKeys && !hasNewWeightInputs && difference.isNone(); // if true, unchanged routes are reused
             List<RoutePart.OfSource> made = new ArrayList<>(positions.length);

@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Counts how many targets send their replies through each interface.
@@ -28,31 +27,16 @@ public record ReplyPaths(Optional<Map<Endpoint, String>> paths, Map<String, Inte
         }
         Map<Endpoint, String> paths = state.paths().get();
         ReplyPaths before = previous.replies();
-        if (before.paths.isEmpty() || before.paths.get() != paths) {
-            Map<String, Integer> targets = new HashMap<>();
-            ids.targets().ids().forEach((endpoint, target) -> count(targets, pathOf(endpoint, paths), 1));
-            return new ReplyPaths(state.paths(), targets);
-        }
-        if (changed.isEmpty()) {
+        if (changed.isEmpty() && before.paths.isPresent() && before.paths.get() == paths) {
             return before;
         }
-        Map<String, Integer> targets = new HashMap<>(before.targets);
-        for (int index : changed) {
-            Endpoint old = previous.ids().targets().endpoints().get(index);
-            Endpoint present = ids.targets().endpoints().get(index);
-            count(targets, old == null ? null : pathOf(old, paths), -1);
-            count(targets, present == null ? null : pathOf(present, paths), 1);
-        }
+        Map<String, Integer> targets = new HashMap<>();
+        ids.targets().ids().forEach((target, _) -> {
+            String name = target.address().isLoopback() ? LOOPBACK_ADDRESS : paths.get(target);
+            if (name != null) {
+                targets.merge(name, 1, Integer::sum);
+            }
+        });
         return new ReplyPaths(state.paths(), targets);
-    }
-
-    private static @Nullable String pathOf(Endpoint target, Map<Endpoint, String> paths) {
-        return target.address().isLoopback() ? LOOPBACK_ADDRESS : paths.get(target);
-    }
-
-    private static void count(Map<String, Integer> targets, @Nullable String name, int more) {
-        if (name != null) {
-            targets.merge(name, more, (have, change) -> have + change == 0 ? null : have + change);
-        }
     }
 }

@@ -88,7 +88,8 @@ public record Retirements(
         return new Retirements(nextListeners, nextSince, inherited, startedAt);
     }
 
-    private static Map<Integer, Set<Integer>> listening(State state, Map<String, Integer> proxies) {
+    /** Returns the ids of the proxies that listen on each interface, by interface index. */
+    static Map<Integer, Set<Integer>> listening(State state, Map<String, Integer> proxies) {
         Map<Integer, Set<Integer>> listening = new HashMap<>();
         for (Proxy proxy : state.desired().orElseThrow().proxies()) {
             for (String name : state.observed().interfaces(proxy)) {

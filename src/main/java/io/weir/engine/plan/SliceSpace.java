@@ -2,6 +2,8 @@ package io.weir.engine.plan;
 
 import io.weir.engine.image.Image.Slice;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.OptionalInt;
 
 /** A first-fit allocator for the BPF array that holds all Maglev tables. */
@@ -17,20 +19,17 @@ final class SliceSpace {
     private static final int SMALL = 1021;
     private static final int SMALLEST = 251;
 
-    private final BitSet taken;
+    private final BitSet taken = new BitSet();
     private int used;
 
-    SliceSpace() {
-        this(new BitSet(), 0);
-    }
-
-    private SliceSpace(BitSet taken, int used) {
-        this.taken = taken;
-        this.used = used;
-    }
+    /** Where the last search for each size ended. No gap before that offset is large enough, until one is released. */
+    private final Map<Integer, Integer> searched = new HashMap<>();
 
     SliceSpace copy() {
-        return new SliceSpace((BitSet) taken.clone(), used);
+        SliceSpace copy = new SliceSpace();
+        copy.taken.or(taken);
+        copy.used = used;
+        return copy;
     }
 
     void take(Slice slice) {
@@ -39,6 +38,7 @@ final class SliceSpace {
     }
 
     void release(Slice slice) {
+        searched.clear();
         used -= taken(slice);
         taken.clear(slice.offset(), slice.offset() + slice.size());
     }
@@ -55,12 +55,13 @@ final class SliceSpace {
 
     /** Returns the lowest offset at which this many consecutive entries are free. */
     OptionalInt find(int size) {
-        int offset = taken.nextClearBit(0);
+        int offset = taken.nextClearBit(searched.getOrDefault(size, 0));
         int end = taken.nextSetBit(offset);
         while (end >= 0 && end - offset < size) {
             offset = taken.nextClearBit(end);
             end = taken.nextSetBit(offset);
         }
+        searched.put(size, offset);
         return CAPACITY - offset >= size ? OptionalInt.of(offset) : OptionalInt.empty();
     }
 }

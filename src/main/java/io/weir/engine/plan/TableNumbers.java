@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.ToIntFunction;
@@ -28,8 +29,9 @@ final class TableNumbers {
     private final SharedMap.Edit<TableKey, Slice> tables;
     private final SharedMap.Edit<Slots, Slice> bySlots;
     private final SharedMap.Edit<Slice, TableUse> uses;
-    private final Map<Integer, Integer> sizes;
+
     private final Map<Slots, Slice> orphans;
+    private final Set<Integer> orphanSizes = new HashSet<>();
     private final Map<Slice, Long> freed = new HashMap<>();
     private final Set<Slice> touched = new HashSet<>();
     private final SliceSpace space;
@@ -47,8 +49,9 @@ final class TableNumbers {
         tables = before.byKey().edit();
         bySlots = before.bySlots().edit();
         uses = before.uses().edit();
-        sizes = new HashMap<>(before.sizes());
+
         orphans = new HashMap<>(before.orphans());
+        orphans.values().forEach(slice -> orphanSizes.add(slice.size()));
         space = before.space().copy();
         Set<Slice> installed = new HashSet<>(inMaps);
         before.freed().forEach((slice, since) -> {
@@ -70,9 +73,7 @@ final class TableNumbers {
             return Slice.EMPTY;
         }
         for (int size : demand.sizes()) {
-            // A lookup hashes all targets of the group, which is slow. So skip it if no table has this size.
-            Slice known =
-                    sizes.containsKey(size) ? tables.get(new TableKey(demand.members(), size, demand.order())) : null;
+            Slice known = tables.get(new TableKey(demand.members(), size, demand.order()));
             if (known != null) {
                 return known;
             }
@@ -89,30 +90,17 @@ final class TableNumbers {
 
     /** Allocates a Maglev table, unless an identical one exists. Tables from before a restart are also reused. */
     private Slice findOrAllocate(TableDemand demand) {
-        Map<Integer, Slots> filled = new HashMap<>();
         for (int size : demand.sizes()) {
-            if (sizes.containsKey(size)) {
-                Slots slots = filled.computeIfAbsent(size, of -> filled(demand.members(), of, demand.order()));
-                Slice slice = bySlots.get(slots);
-                if (slice != null) {
-                    if (orphans.remove(slots) != null) {
-                        uses.put(slice, new TableUse(slots, List.of(), 0));
-                    }
-                    return slice;
-                }
+            Optional<Slice> kept = orphanSizes.contains(size) ? identical(filled(demand, size)) : Optional.empty();
+            if (kept.isPresent()) {
+                return kept.get();
             }
         }
         for (int size : demand.sizes()) {
             OptionalInt offset = search.allows(size) ? search.find(size) : OptionalInt.empty();
             if (offset.isPresent()) {
-                Slice slice = new Slice(offset.getAsInt(), size);
-                search.take(slice);
-                space.take(slice);
-                Slots slots = filled.computeIfAbsent(size, of -> filled(demand.members(), of, demand.order()));
-                bySlots.put(slots, slice);
-                sizes.merge(size, 1, Integer::sum);
-                uses.put(slice, new TableUse(slots, List.of(), 0));
-                return slice;
+                Slots slots = filled(demand, size);
+                return identical(slots).orElseGet(() -> allocate(new Slice(offset.getAsInt(), size), slots));
             }
         }
         throw new RefusedException(
@@ -121,10 +109,27 @@ final class TableNumbers {
                         + " slots are taken; write fewer groups, or give more of them the same targets and weights");
     }
 
-    private Slots filled(List<Member> members, int size, TableOrder order) {
+    private Optional<Slice> identical(Slots slots) {
+        Slice orphan = orphans.remove(slots);
+        if (orphan != null) {
+            uses.put(orphan, new TableUse(slots, List.of(), 0));
+        }
+        return Optional.ofNullable(bySlots.get(slots));
+    }
+
+    private Slice allocate(Slice slice, Slots slots) {
+        search.take(slice);
+        space.take(slice);
+        bySlots.put(slots, slice);
+        uses.put(slice, new TableUse(slots, List.of(), 0));
+        return slice;
+    }
+
+    private Slots filled(TableDemand demand, int size) {
+        List<Member> members = demand.members();
         List<Endpoint> endpoints = members.stream().map(Member::endpoint).toList();
         int[] weights = members.stream().mapToInt(Member::weight).toArray();
-        int[] positions = switch (order) {
+        int[] positions = switch (demand.order()) {
             case BY_ENDPOINT -> Maglev.slots(Maglev.names(endpoints), weights, size);
             case BY_HOST -> Maglev.slots(Maglev.hosts(endpoints), weights, size);
             case ROUND_ROBIN -> RoundRobinTable.slots(weights, size);
@@ -169,20 +174,14 @@ final class TableNumbers {
                 use.keys().forEach(tables::remove);
                 bySlots.remove(use.slots());
                 uses.remove(slice);
-                retire(slice);
+                freed.put(slice, now);
             }
         }
         orphans.forEach((slots, slice) -> {
             bySlots.remove(slots);
-            retire(slice);
+            freed.put(slice, now);
         });
-        return new Ids.Tables(
-                tables.done(), bySlots.done(), uses.done(), Map.copyOf(sizes), Map.of(), Ids.frozen(freed), space);
-    }
-
-    private void retire(Slice slice) {
-        sizes.merge(slice.size(), -1, (have, less) -> have + less > 0 ? have + less : null);
-        freed.put(slice, now);
+        return new Ids.Tables(tables.done(), bySlots.done(), uses.done(), Map.of(), Ids.frozen(freed), space);
     }
 
     /** Returns the tables whose reference counts may have changed. */

@@ -5,18 +5,12 @@ import java.util.Arrays;
 /** Reference counts, indexed by target or group number. */
 final class UseCounts {
 
-    private int[] counts;
-
-    UseCounts() {
-        this(new int[0]);
-    }
-
-    private UseCounts(int[] counts) {
-        this.counts = counts;
-    }
+    private int[] counts = new int[0];
 
     UseCounts copy() {
-        return new UseCounts(counts.clone());
+        UseCounts copy = new UseCounts();
+        copy.counts = counts.clone();
+        return copy;
     }
 
     int of(int number) {

@@ -24,6 +24,9 @@ public final class NetlinkSocket implements AutoCloseable {
     private static final int NETLINK_GENERIC = 16;
     private static final int ANSWER_BYTES = 65_536;
 
+    /** The limit for a reply about one object (NLMSG_GOODSIZE). Clearing a larger buffer would dominate a route lookup. */
+    private static final int OBJECT_BYTES = 8_192;
+
     static final NativeFunction RECEIVE =
             NativeFunction.libc("recv", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
 
@@ -52,14 +55,14 @@ public final class NetlinkSocket implements AutoCloseable {
 
     /** Requests one object, and returns the reply. {@code what} names the object in errors, as in "a route". */
     List<NetlinkMessage> get(String what, int type, NetlinkBody body) {
-        return request(what, NetlinkMessage.request(type, 0, body.bytes()));
+        return request(what, NetlinkMessage.request(type, 0, body.bytes()), OBJECT_BYTES);
     }
 
     /** Returns the messages in the first datagram of the reply. */
-    private List<NetlinkMessage> request(String what, byte[] request) {
+    private List<NetlinkMessage> request(String what, byte[] request, int answerBytes) {
         Libc.send("querying " + what, socket, request, 0, new byte[0]);
         try (Arena arena = Arena.ofConfined()) {
-            return receive(what, arena.allocate(ANSWER_BYTES, 8));
+            return receive(what, arena.allocate(answerBytes, 8));
         }
     }
 
@@ -80,7 +83,8 @@ public final class NetlinkSocket implements AutoCloseable {
      */
     void forEach(String what, int type, byte[] body, Consumer<NetlinkMessage> reader) {
         String operation = "querying " + what;
-        List<NetlinkMessage> part = request(what, NetlinkMessage.request(type, NetlinkMessage.NLM_F_DUMP, body));
+        List<NetlinkMessage> part =
+                request(what, NetlinkMessage.request(type, NetlinkMessage.NLM_F_DUMP, body), ANSWER_BYTES);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment buffer = arena.allocate(ANSWER_BYTES, 8);
             while (true) {
@@ -103,7 +107,7 @@ public final class NetlinkSocket implements AutoCloseable {
      * @throws KernelException if the kernel refuses the request
      */
     void change(String what, int type, int flags, NetlinkBody body) {
-        request(what, NetlinkMessage.request(type, NetlinkMessage.NLM_F_ACK | flags, body.bytes()))
+        request(what, NetlinkMessage.request(type, NetlinkMessage.NLM_F_ACK | flags, body.bytes()), ANSWER_BYTES)
                 .forEach(message -> message.throwIfError(what));
     }
 

@@ -3,7 +3,6 @@ package io.weir.node.checks;
 
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.ProxyStatus;
-import io.weir.engine.facts.Adjustment;
 import io.weir.engine.facts.State;
 import io.weir.engine.loop.Engine;
 import io.weir.model.Flow;
@@ -77,8 +76,7 @@ public final class ConnectionResets {
                             Place place = new Place(status.number(), target.index());
                             serving.merge(
                                     place, !(target.reason() instanceof Weights.Reason.Excluded), Boolean::logicalOr);
-                            if (!state.adjustments()
-                                    .getOrDefault(new ProxyTarget(status.proxy().name(), endpoint), Adjustment.NONE)
+                            if (!state.adjustment(new ProxyTarget(status.proxy().name(), endpoint))
                                     .hasFailed()) {
                                 healthy.add(place);
                             }

@@ -75,7 +75,7 @@ public final class HealthNotifier {
     }
 
     private void notifyIfChanged(Proxy proxy, ProxyTarget target, State state) throws InterruptedException {
-        Adjustment adjustment = state.adjustments().getOrDefault(target, Adjustment.NONE);
+        Adjustment adjustment = state.adjustment(target);
         boolean isDown = adjustment.hasFailed();
         if (adjustment.doubt() != UnhealthyOrigin.NONE || !(isDown ? down.add(target) : down.remove(target))) {
             return;

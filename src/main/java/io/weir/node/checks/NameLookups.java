@@ -105,10 +105,11 @@ final class NameLookups implements AutoCloseable {
 
     /** Sets the targets' host names to refresh. Also saves the addresses of source routes' host names to the cache. */
     void update(List<ProxyStatus> proxies, Settings settings) {
-        watch.setRoom(AddressRoom.of(
-                new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), settings), Heap.LIMIT));
-        watch.setNames(refreshIntervals(
-                proxies.stream().flatMap(status -> status.proxy().names())));
+        Map<String, Duration> hosts = refreshIntervals(
+                proxies.stream().flatMap(status -> status.proxy().names()));
+        Desired desired = new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), settings);
+        watch.setRoom(hosts.isEmpty() ? AddressRoom.UNLIMITED : AddressRoom.of(desired, Heap.LIMIT));
+        watch.setNames(hosts);
         Map<String, List<IpAddress>> sources = new HashMap<>();
         proxies.stream().flatMap(status -> status.routes().stream()).forEach(route -> {
             if (route.route().source() instanceof Source.Host host) {
@@ -162,6 +163,9 @@ final class NameLookups implements AutoCloseable {
 
     /** Returns the targets that the proxies' host names resolve to now, or resolved to earlier. */
     Set<ProxyTarget> remembered(List<ProxyStatus> proxies) {
+        if (watch.statuses().isEmpty()) {
+            return Set.of();
+        }
         Set<ProxyTarget> remembered = new HashSet<>();
         for (ProxyStatus status : proxies) {
             status.proxy()

@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,6 +54,9 @@ final class TargetChecks implements AutoCloseable {
 
     /** For each target that peers check instead of this node, the IDs of those peers. */
     private volatile Map<ProxyTarget, Set<NodeId>> checkedByPeers = Map.of();
+
+    /** The snapshot of the last update. Guarded by {@code this}. */
+    private Snapshot seen = Snapshot.NONE;
 
     /** The checks that this node runs. Guarded by {@code this}. */
     private Map<ProxyTarget, Probe> local = Map.of();
@@ -77,18 +81,33 @@ final class TargetChecks implements AutoCloseable {
      * @param remembered the targets that DNS returns now or returned earlier; they keep their health status
      */
     synchronized void update(Snapshot snapshot, Settings settings, Set<ProxyTarget> remembered) {
-        Map<ProxyTarget, Probe> probes = probes(snapshot.proxies(), settings);
+        // Most updates follow a change of health, which needs no new checks.
+        Map<ProxyTarget, Probe> probes = hasSameChecks(snapshot) ? configured : probes(snapshot.proxies(), settings);
+        probes = probes.equals(configured) ? configured : probes; // the comparisons below then cost nothing
         Set<ProxyTarget> absent = new HashSet<>(remembered);
-        Set<String> checked = probes.keySet().stream().map(ProxyTarget::proxy).collect(Collectors.toSet());
-        absent.removeIf(target -> !settings.control().health().enabled() && !checked.contains(target.proxy()));
-        absent.removeAll(probes.keySet());
+        if (!absent.isEmpty() && !settings.control().health().enabled()) {
+            Set<String> checked =
+                    probes.keySet().stream().map(ProxyTarget::proxy).collect(Collectors.toSet());
+            absent.removeIf(target -> !checked.contains(target.proxy()));
+        }
+        absent.removeIf(probes::containsKey);
         CheckResults results = engine.state().checks();
         updateLocal(probes, absent, results);
         if (!probes.equals(configured) || !absent.equals(former)) {
             updateConfigured(probes, absent, snapshot.proxies());
         }
+        seen = snapshot;
         reportForgotten(results);
         checkReported(results);
+    }
+
+    /** Whether only the state of targets has changed. A proxy with host names may have other addresses by now. */
+    private boolean hasSameChecks(Snapshot snapshot) {
+        List<ProxyStatus> after = snapshot.proxies();
+        return snapshot.desired().equals(seen.desired())
+                && IntStream.range(0, after.size())
+                        .allMatch(i -> seen.proxies().get(i) == after.get(i)
+                                || after.get(i).proxy().names().findAny().isEmpty());
     }
 
     /** Builds the check of each target. If a target is in several groups of a proxy, the first group's check wins. */
@@ -117,8 +136,9 @@ final class TargetChecks implements AutoCloseable {
      * is healthy on this node and no peer reports a failed check.
      */
     private void updateLocal(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> absent, CheckResults results) {
-        Map<ProxyTarget, Probe> remaining = new LinkedHashMap<>(probes);
-        checkedByPeers.keySet().stream().filter(results::isUndisputed).forEach(remaining::remove);
+        Map<ProxyTarget, Set<NodeId>> shared = checkedByPeers;
+        Map<ProxyTarget, Probe> remaining = shared.isEmpty() ? probes : new LinkedHashMap<>(probes);
+        shared.keySet().stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(local) || !absent.equals(former)) {
             local = remaining;
             prober.setTargets(remaining, absent, results::status); // the prober stops reporting other targets
@@ -136,7 +156,7 @@ final class TargetChecks implements AutoCloseable {
         dropped.addAll(former);
         dropped.removeAll(probes.keySet());
         dropped.removeAll(absent);
-        configured = Map.copyOf(probes);
+        configured = probes;
         former = Set.copyOf(absent);
         if (!dropped.isEmpty()) {
             engine.tell(new Event.HealthChanged(

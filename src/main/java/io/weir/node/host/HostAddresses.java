@@ -75,10 +75,10 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
     }
 
     public Set<IpAddress.Family> remoteFamilies(Collection<Endpoint> targets) {
-        return targets.stream()
-                .map(Endpoint::address)
-                .filter(address -> !has(address))
-                .map(IpAddress::family)
+        return Stream.of(IpAddress.Family.values())
+                .filter(family -> targets.stream()
+                        .map(Endpoint::address)
+                        .anyMatch(address -> address.family() == family && !has(address)))
                 .collect(Collectors.toSet());
     }
 

@@ -4,7 +4,6 @@ import io.weir.dataplane.host.RoutesToTargets;
 import io.weir.engine.Snapshot;
 import io.weir.engine.Snapshot.HookStatus;
 import io.weir.model.Desired;
-import io.weir.model.Destination;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Mode;
@@ -143,7 +142,7 @@ public final class HostObstacles {
         return new HostObstacles(
                 desired.settings(),
                 HostListeners.resolved(desired.proxies().stream())
-                        .map(proxy -> new Served(proxy, fixedTargets(proxy)))
+                        .map(proxy -> new Served(proxy, proxy.fixedEndpoints().collect(Collectors.toSet())))
                         .toList());
     }
 
@@ -154,14 +153,5 @@ public final class HostObstacles {
 
     private static Set<Endpoint> targets(List<Service> services) {
         return services.stream().flatMap(service -> service.targets().stream()).collect(Collectors.toSet());
-    }
-
-    /** Returns the targets that are configured by IP address, not by host name. */
-    public static Set<Endpoint> fixedTargets(Proxy proxy) {
-        return proxy.targets()
-                .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
-                        ? Stream.of(fixed.endpoint())
-                        : Stream.of())
-                .collect(Collectors.toSet());
     }
 }

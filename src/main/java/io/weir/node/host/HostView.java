@@ -8,6 +8,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -45,11 +46,12 @@ public interface HostView {
             @Override
             public Map<Endpoint, String> paths(Set<Endpoint> targets) {
                 Map<Endpoint, String> paths = new HashMap<>();
+                Map<Integer, Optional<String>> names = new HashMap<>();
                 try (RoutingTable table = new RoutingTable()) {
                     for (Endpoint target : targets) {
-                        table.interfaceTo(target.address().bytes()).stream()
-                                .mapToObj(NetworkInterfaces::name)
-                                .forEach(name -> name.ifPresent(found -> paths.put(target, found)));
+                        table.interfaceTo(target.address().bytes())
+                                .ifPresent(index -> names.computeIfAbsent(index, NetworkInterfaces::name)
+                                        .ifPresent(name -> paths.put(target, name)));
                     }
                 }
                 // The zone of a link-local address names its interface.

@@ -48,6 +48,7 @@ public final class HostWatch implements AutoCloseable {
     private volatile Set<Endpoint> reportedTargets = Set.of();
     private volatile Map<IpAddress, Set<IpAddress>> reportedServers = Map.of();
     private volatile boolean mustRetry;
+    private Map<Integer, Endpoint> polledTargets = Map.of();
     private int polls;
 
     /** @param reported called with the current targets after each report to the engine; must not block */
@@ -107,9 +108,11 @@ public final class HostWatch implements AutoCloseable {
 
     private void pollTargets() {
         polls++;
+        Map<Integer, Endpoint> before = polledTargets;
+        polledTargets = engine.snapshot().targets(); // the same object until a target is added or removed
         if (mustRetry
                 || polls % INTERFACE_POLL_SECONDS == 0
-                || !targets().equals(reportedTargets)
+                || (polledTargets != before && !targets().equals(reportedTargets))
                 || !ServerMacs.servers(engine.snapshot()).equals(reportedServers)) {
             reportAll();
         }

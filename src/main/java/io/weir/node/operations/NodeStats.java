@@ -63,13 +63,12 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
     public static Map<ProxyTarget, Traffic> trafficByProxy(Supplier<Snapshot> snapshots, DataPathCounts counts) {
         Snapshot snapshot = snapshots.get();
         Map<Place, Traffic> counted = counts.trafficByProxy(snapshot.targets().keySet());
-        // An index may have passed to another target while the counters were read. Reread the targets to detect that.
-        Map<Integer, Endpoint> after = snapshots.get().targets();
+        Map<Integer, Endpoint> targets = snapshot.targetsStillIn(snapshots.get());
         Map<ProxyTarget, Traffic> named = new HashMap<>();
         counted.forEach((place, traffic) -> {
             String proxy = snapshot.proxyNames().get(place.proxy());
-            Endpoint target = snapshot.targets().get(place.target());
-            if (proxy != null && target != null && target.equals(after.get(place.target()))) {
+            Endpoint target = targets.get(place.target());
+            if (proxy != null && target != null) {
                 named.put(new ProxyTarget(proxy, target), traffic);
             }
         });

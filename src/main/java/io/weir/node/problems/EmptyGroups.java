@@ -27,6 +27,9 @@ public final class EmptyGroups {
 
     /** Whether a group has no usable target. Ignores targets that no VIP's clients can reach. */
     private static boolean hasNoUsableTarget(ProxyStatus proxy, List<TargetStatus> group) {
+        if (group.stream().noneMatch(EmptyGroups::isLastResort)) {
+            return false; // the usual case, which is checked every second for each group
+        }
         List<IpAddress> vips = proxy.proxy().listen().addresses();
         boolean isTranslated = proxy.proxy().crossesFamilies()
                 && group.stream()
@@ -42,9 +45,12 @@ public final class EmptyGroups {
                                 .allMatch(endpoint -> vips.stream()
                                         .anyMatch(vip -> vip.family()
                                                 == endpoint.address().family())))
-                .map(TargetStatus::reason)
-                .anyMatch(reason ->
-                        reason instanceof Reason.AllFailed || (reason instanceof Reason.Excluded out && out.isLast()));
+                .anyMatch(EmptyGroups::isLastResort);
+    }
+
+    private static boolean isLastResort(TargetStatus target) {
+        return target.reason() instanceof Reason.AllFailed
+                || (target.reason() instanceof Reason.Excluded out && out.isLast());
     }
 
     private static Outage outage(ProxyStatus proxy, Set<ProxyTarget> localFaults) {

@@ -33,7 +33,8 @@ public final class ForwardingOff {
         List<String> replying = attached(snapshot, Purpose.REPLY);
         List<Outage> outages = forwarding.outages(
                 Stream.concat(listening.stream(), replying.stream()).toList(), families);
-        boolean stopsAll = others == 0
+        boolean stopsAll = !outages.isEmpty()
+                && others == 0
                 && targets.stream().noneMatch(target -> host.has(target.address()))
                 && families.stream()
                         .allMatch(family -> listening.stream().allMatch(name -> forwarding.isOff(name, family)));

@@ -29,14 +29,10 @@ public final class ReloadRecord {
         }
     }
 
-    private ReloadRecord(Path file) {
+    /** Opens the record. Sequence numbers continue from the number in an existing file. */
+    public ReloadRecord(Path file) {
         this.file = file;
         this.number = lastNumber(file);
-    }
-
-    /** Opens the record. Sequence numbers continue from the number in an existing file. */
-    public static ReloadRecord open(Path file) {
-        return new ReloadRecord(file);
     }
 
     static long lastNumber(Path file) {

@@ -19,6 +19,16 @@ class SliceSpaceTest {
     }
 
     @Test
+    void a_released_gap_is_found_although_an_earlier_search_has_passed_it() {
+        space.take(new Slice(0, 20));
+        assertThat(space.find(5)).hasValue(20);
+
+        space.release(new Slice(5, 5));
+
+        assertThat(space.find(5)).hasValue(5);
+    }
+
+    @Test
     void no_free_space_is_found_between_overlapping_or_adjacent_allocations() {
         space.take(new Slice(0, 10));
         space.take(new Slice(20, 10));

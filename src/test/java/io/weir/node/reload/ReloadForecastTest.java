@@ -24,7 +24,7 @@ class ReloadForecastTest {
 
     private List<String> refusals(Desired started, Desired served, Desired edited) {
         Path file = directory.resolve("record");
-        ReloadRecord record = ReloadRecord.open(file);
+        ReloadRecord record = new ReloadRecord(file);
         record.recordConfiguration(started);
         record.recordOwnFile(started);
         return ReloadForecast.refusals(file, edited, () -> served);
