@@ -52,11 +52,12 @@ public sealed interface Edn {
 
         /** Returns the value for a keyword key. If the key occurs more than once, returns its first value. */
         public Optional<Edn> find(String key) {
-            return entries.stream()
-                    .filter(entry ->
-                            entry.key() instanceof Word word && word.name().equals(key))
-                    .map(Entry::value)
-                    .findFirst();
+            for (Entry entry : entries) {
+                if (entry.key() instanceof Word word && word.name().equals(key)) {
+                    return Optional.of(entry.value());
+                }
+            }
+            return Optional.empty();
         }
     }
 

@@ -3,7 +3,9 @@ package io.weir.config.edn;
 import io.weir.model.Heap;
 import java.math.BigInteger;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import us.bpsm.edn.EdnException;
 import us.bpsm.edn.EdnSyntaxException;
@@ -34,6 +36,9 @@ public final class EdnReader {
     private Optional<String> secret = Optional.empty();
 
     private final Scanner scanner = Scanners.newScanner();
+
+    /** The name of each keyword so far. A large file repeats a few keywords, which then share their string. */
+    private final Map<Keyword, String> names = new HashMap<>();
 
     private EdnReader(String text, int maxValues) {
         this.maxValues = maxValues;
@@ -102,10 +107,9 @@ public final class EdnReader {
                 throw new SyntaxException(line, Heap.TOO_MANY_VALUES);
             }
             Object token = scan(line);
-            secret = Optional.of(token)
-                    .filter(Keyword.class::isInstance)
-                    .map(keyword -> ((Keyword) keyword).getName())
-                    .filter(Secrets::isKey);
+            secret = token instanceof Keyword key && Secrets.isKey(key.getName())
+                    ? Optional.of(key.getName())
+                    : Optional.empty();
             if (token == Token.DISCARD) {
                 value("#_", line, depth);
                 continue;
@@ -144,7 +148,7 @@ public final class EdnReader {
             case Long value -> new Edn.Whole(value, line);
             case Double value -> new Edn.Fraction(value, line);
             case Boolean value -> new Edn.Flag(value, line);
-            case Keyword keyword -> new Edn.Word(nameOf(keyword, line), line);
+            case Keyword keyword -> new Edn.Word(names.computeIfAbsent(keyword, _ -> nameOf(keyword, line)), line);
             case Tag _ when text.beginsLine() -> throw new SyntaxException(line, "a comment begins with ;");
             case Tag tag -> {
                 value("the tag " + Excerpt.of(tag.toString()), line, depth);

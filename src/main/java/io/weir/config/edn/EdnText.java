@@ -90,15 +90,16 @@ final class EdnText implements Parseable {
 
     /** If the current token is part of a number with thousands separators, such as 1,000, returns that number. */
     Optional<String> numberWithCommas() {
-        Matcher number = WITH_COMMAS.matcher(text);
+
         int start = tokenStart;
         while (start > 0 && tokenStart - start < MAX_WORD && isNumberCharacter(text.charAt(start - 1))) {
             start--;
         }
-        number.region(start, Math.min(text.length(), start + MAX_WORD));
-        return start < tokenStart && number.lookingAt() && number.end() > tokenStart
-                ? Optional.of(number.group())
-                : Optional.empty();
+        if (start == tokenStart) {
+            return Optional.empty();
+        }
+        Matcher number = WITH_COMMAS.matcher(text).region(start, Math.min(text.length(), start + MAX_WORD));
+        return number.lookingAt() && number.end() > tokenStart ? Optional.of(number.group()) : Optional.empty();
     }
 
     private static boolean isNumberCharacter(char character) {

@@ -65,6 +65,9 @@ public final class SyntaxHints {
     }
 
     static Optional<String> leadingZero(String word) {
+        if (!word.startsWith("0") && !word.startsWith("+0") && !word.startsWith("-0")) {
+            return Optional.empty(); // every number of a file comes here, and the pattern is slow
+        }
         Matcher zero = LEADING_ZERO.matcher(word);
         return zero.matches()
                 ? Optional.of(word + " begins with a zero: write " + zero.group(1) + zero.group(2))

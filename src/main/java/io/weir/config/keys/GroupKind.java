@@ -13,15 +13,16 @@ import io.weir.model.Group;
 import io.weir.model.HealthCheck;
 import io.weir.model.MappedList;
 import io.weir.model.PortRange;
+import io.weir.model.Target;
 import io.weir.model.TargetOptions;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /** Reads and writes the targets of a group: a string or a map for one target, a vector for several. */
 public final class GroupKind implements Kind<Group> {
@@ -88,25 +89,37 @@ public final class GroupKind implements Kind<Group> {
                 .flatMap(map -> Section.open(map, TargetKeys.ALLOWED))
                 .map(section -> TargetKeys.read(Keys.of(section, Optional.empty()), healthCheck, listener))
                 .ifPresent(drafts::add));
+        if (drafts.size() > 1) {
+            refuseConflicts(drafts);
+        }
+        List<Target> targets = new ArrayList<>();
+        Map<Destination, TargetOptions> options = new HashMap<>();
+        Set<Destination> optional = new HashSet<>();
+        drafts.forEach(draft -> draft.member().ifPresent(member -> {
+            targets.add(member.target());
+            if (!member.options().equals(TargetOptions.NONE)) {
+                options.put(member.target().destination(), member.options());
+            }
+            if (member.isOptional()) {
+                optional.add(member.target().destination());
+            }
+        }));
+        if (targets.size() < values.size()) {
+            return Optional.empty();
+        }
+        Group group = options.isEmpty() ? new Group(targets) : new Group(targets, options);
+        return Optional.of(optional.isEmpty() ? group : group.withOptional(optional));
+    }
+
+    private static void refuseConflicts(List<Draft> drafts) {
         refuseDuplicates(drafts, draft -> draft.destination().map(Destination::text));
         refuseDuplicates(drafts, draft -> draft.options().name().map(name -> "the name " + name));
-        if (drafts.stream().anyMatch(draft -> draft.keys().has("weight"))) {
-            drafts.stream()
-                    .filter(draft -> !draft.keys().has("weight"))
-                    .forEach(draft -> draft.keys()
-                            .refuse("weight", "is missing; give each target of a group a weight, or none of them"));
+        List<Draft> unweighted =
+                drafts.stream().filter(draft -> !draft.keys().has("weight")).toList();
+        if (unweighted.size() < drafts.size()) {
+            unweighted.forEach(draft ->
+                    draft.keys().refuse("weight", "is missing; give each target of a group a weight, or none of them"));
         }
-        List<Member> members =
-                drafts.stream().flatMap(draft -> draft.member().stream()).toList();
-        Map<Destination, TargetOptions> options = new HashMap<>();
-        members.forEach(member -> options.put(member.target().destination(), member.options()));
-        Set<Destination> optional = members.stream()
-                .filter(Member::isOptional)
-                .map(member -> member.target().destination())
-                .collect(Collectors.toSet());
-        return members.size() == values.size()
-                ? Optional.of(new Group(members.stream().map(Member::target).toList(), options).withOptional(optional))
-                : Optional.empty();
     }
 
     private static void refuseDuplicates(List<Draft> drafts, Function<Draft, Optional<String>> naming) {

@@ -75,7 +75,7 @@ public final class RouteKeys {
 
     /** Parses a prefix or host name. Text such as 10.0.0.300 is parsed as a prefix, for a better error message. */
     private static Source source(String text) {
-        boolean address = text.matches("[0-9./]*") || text.indexOf(':') >= 0 || text.indexOf('/') >= 0;
+        boolean address = text.indexOf('/') >= 0 || text.indexOf(':') >= 0 || text.matches("[0-9.]*");
         return address ? new Source.Prefix(Cidr.parse(text)) : new Source.Host(HostName.parse(text));
     }
 }

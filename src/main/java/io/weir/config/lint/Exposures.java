@@ -11,9 +11,7 @@ import io.weir.model.Cidr;
 import io.weir.model.Cluster;
 import io.weir.model.ControlPlane;
 import io.weir.model.Desired;
-import io.weir.model.Destination;
 import io.weir.model.Endpoint;
-import io.weir.model.Group;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
 import java.nio.file.Path;
@@ -163,20 +161,13 @@ public final class Exposures {
     private void warnIfProxied(AdminApi api) {
         for (int i = 0; i < desired.proxies().size(); i++) {
             Proxy proxy = desired.proxies().get(i);
-            if (proxy.groups().flatMap(Exposures::endpoints).anyMatch(target -> isAt(api, proxy, target))) {
+            if (proxy.fixedEndpoints().anyMatch(target -> isAt(api, proxy, target))) {
                 warn(
                         Paths.item("proxies", i),
                         "clients of " + proxy.name() + " reach the admin API, and send their key unencrypted: set :tls"
                                 + " under :admin-api, or take that target out");
             }
         }
-    }
-
-    private static Stream<Endpoint> endpoints(Group group) {
-        return group.targets().stream()
-                .flatMap(target -> target.destination() instanceof Destination.Fixed fixed
-                        ? Stream.of(fixed.endpoint())
-                        : Stream.of());
     }
 
     private static boolean isAt(AdminApi api, Proxy proxy, Endpoint target) {

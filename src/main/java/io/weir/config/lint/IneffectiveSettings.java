@@ -289,6 +289,9 @@ public final class IneffectiveSettings {
         forEachProxy((path, proxy) -> {
             proxy.option(ProxyOption.HEALTH_CHECK)
                     .ifPresent(check -> warnOfHttpOnlyKeys(Paths.key(path, "health-check"), check.type()));
+            if (proxy.targets().allMatch(target -> target.healthCheck().isEmpty())) {
+                return; // finding each target in the file would be slow
+            }
             checks(Paths.key(path, "default-target"), proxy, proxy.defaultGroup());
             for (int j = 0; j < proxy.sourceRoutes().size(); j++) {
                 String route = Paths.item(Paths.key(path, "source-routes"), j);

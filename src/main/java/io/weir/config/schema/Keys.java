@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Declares and reads the keys of a configuration map that is parsed into a record. Each key is declared once, as an
@@ -17,9 +18,11 @@ public final class Keys<R> {
     private final Section section;
     private final Optional<R> defaults;
     private final Restart restart;
-    private final Consumer<Key<R, ?>> declared;
 
-    private Keys(Section section, Optional<R> defaults, Restart restart, Consumer<Key<R, ?>> declared) {
+    /** Receives the declarations; null while a configuration is read, which needs none of them. */
+    private final @Nullable Consumer<Key<R, ?>> declared;
+
+    private Keys(Section section, Optional<R> defaults, Restart restart, @Nullable Consumer<Key<R, ?>> declared) {
         this.section = section;
         this.defaults = defaults;
         this.restart = restart;
@@ -28,7 +31,7 @@ public final class Keys<R> {
 
     /** Creates an instance that reads from {@code section}, and takes missing values from {@code defaults}. */
     public static <R> Keys<R> of(Section section, Optional<R> defaults) {
-        return new Keys<>(section, defaults, Restart.NO, _ -> {});
+        return new Keys<>(section, defaults, Restart.NO, null);
     }
 
     /** Lists the keys that a parsing function declares. It finds them by running the function on an empty map. */
@@ -45,7 +48,9 @@ public final class Keys<R> {
 
     /** Returns a view for keys whose values belong to a nested record. {@code part} is that record's getter. */
     public <P> Keys<P> part(Function<R, P> part) {
-        return new Keys<>(section, defaults.map(part), restart, key -> declared.accept(key.within(part)));
+        Consumer<Key<R, ?>> outer = declared;
+        return new Keys<>(
+                section, defaults.map(part), restart, outer == null ? null : key -> outer.accept(key.within(part)));
     }
 
     /** Starts the declaration of a key. {@code meaning} is its description in the manual. */
@@ -93,7 +98,9 @@ public final class Keys<R> {
         }
 
         private <T> void declare(Kind<T> kind, Optional<T> fallback, String otherwise, Function<R, Optional<T>> value) {
-            declared.accept(new Key<>(name, kind, value, fallback, otherwise, meaning, restart));
+            if (declared != null) {
+                declared.accept(new Key<>(name, kind, value, fallback, otherwise, meaning, restart));
+            }
         }
 
         /** Reads a key with a default. An invalid value is reported and replaced by the default, to keep parsing. */

@@ -12,9 +12,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,6 +24,7 @@ import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** A type of configuration value, such as a port or a duration. It defines the parsing, output and JSON schema. */
 public interface Kind<T> extends Reader<T> {
@@ -152,13 +151,17 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static <E extends Enum<E>> Kind<E> oneOf(Class<E> type) {
-        Map<String, E> words = new LinkedHashMap<>(); // error messages list the keywords in this order
-        EnumSet.allOf(type).forEach(constant -> words.put(Keyword.nameOf(constant), constant));
-        String allowed = "write :" + String.join(" or :", words.keySet());
+        // Each proxy creates a dozen of these, and most have nothing to read. So the keywords are listed on demand.
+        Supplier<List<String>> words =
+                () -> Stream.of(type.getEnumConstants()).map(Keyword::nameOf).toList();
         return of(
-                value -> value.word().filter(words::containsKey).map(words::get).or(() -> value.refuseFor(allowed)),
+                value -> value.word()
+                        .map(words.get()::indexOf)
+                        .filter(index -> index >= 0)
+                        .map(index -> type.getEnumConstants()[index])
+                        .or(() -> value.refuseFor("write :" + String.join(" or :", words.get()))),
                 constant -> new Keyword(Keyword.nameOf(constant)),
-                () -> JsonSchema.type("string", "enum", List.copyOf(words.keySet())));
+                () -> JsonSchema.type("string", "enum", words.get()));
     }
 
     /** Accepts either a value of the given type or {@code :auto}, which is read as an empty Optional. */
@@ -221,9 +224,8 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static boolean isOfOneHost(IpAddress address) {
-        return !address.isUnspecified()
-                && !address.isMulticast()
-                && !address.toString().equals("255.255.255.255");
+        boolean isBroadcast = address.family() == IpAddress.Family.V4 && address.low() == 0xffffffffL;
+        return !address.isUnspecified() && !address.isMulticast() && !isBroadcast;
     }
 
     static Kind<Path> path() {

@@ -5,19 +5,19 @@ import io.weir.config.edn.ConfigFindings;
 import io.weir.config.edn.Edn;
 import io.weir.config.edn.Excerpt;
 import io.weir.model.Spelling;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /** A configuration map whose keys are read one by one. {@link #close} reports any unread key as unknown. */
 public final class Section {
 
     final Value whole;
     private final Map<String, Value> entries = new LinkedHashMap<>();
-    private final Set<String> known = new LinkedHashSet<>();
+    private final List<String> known = new ArrayList<>();
+    private boolean isClosed;
 
     private Section(Value whole) {
         this.whole = whole;
@@ -59,7 +59,8 @@ public final class Section {
     }
 
     private Optional<Value> written(String key) {
-        return Optional.ofNullable(entries.get(key)).filter(value -> !(value.edn() instanceof Edn.Nil));
+        Value value = entries.get(key);
+        return value == null || value.edn() instanceof Edn.Nil ? Optional.empty() : Optional.of(value);
     }
 
     boolean has(String key) {
@@ -69,7 +70,8 @@ public final class Section {
     /** Reads an optional key. A nil value counts as missing. */
     public <T> Optional<T> maybe(String key, Reader<T> reader) {
         known.add(key);
-        return written(key).flatMap(reader::read);
+        Optional<Value> value = written(key);
+        return value.isEmpty() ? Optional.empty() : reader.read(value.get());
     }
 
     /** Reads a key. A missing key gives {@code fallback}, another section's value. An explicit nil gives empty. */
@@ -95,7 +97,7 @@ public final class Section {
     public void close() {
 
         entries.forEach((key, value) -> {
-            if (!known.contains(key)) {
+            if (!isClosed && !known.contains(key)) {
                 String nearest = value.findings().isFull() ? "" : Spelling.nearest(key, known);
                 String message = "unknown key :" + Excerpt.of(key) + "; the nearest known key is :" + nearest;
                 value.findings()
@@ -103,6 +105,6 @@ public final class Section {
                                 value.path(), value.edn().line(), message, ConfigFinding.Type.UNKNOWN_KEY));
             }
         });
-        known.addAll(entries.keySet());
+        isClosed = true;
     }
 }
