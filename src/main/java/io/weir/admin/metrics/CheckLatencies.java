@@ -1,15 +1,14 @@
 package io.weir.admin.metrics;
 
 import io.weir.model.ProxyTarget;
-import io.weir.stats.Distribution;
 import io.weir.stats.Histogram;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /** The durations of each target's health checks since the node was started. Failed checks are included. */
@@ -26,12 +25,10 @@ public final class CheckLatencies {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }
 
-    /** The durations for the given targets, in the same order. Discards the data of all other targets. */
-    Map<ProxyTarget, Distribution> of(Set<ProxyTarget> present) {
+    /** Visits the durations of the given targets, in their order. Discards the data of all other targets. */
+    void forEach(Set<ProxyTarget> present, BiConsumer<ProxyTarget, Histogram> visitor) {
         targets.keySet().retainAll(present);
-        Map<ProxyTarget, Distribution> all = new LinkedHashMap<>();
-        present.forEach(target -> Optional.ofNullable(targets.get(target))
-                .ifPresent(histogram -> all.put(target, histogram.distribution())));
-        return all;
+        present.forEach(
+                target -> Optional.ofNullable(targets.get(target)).ifPresent(times -> visitor.accept(target, times)));
     }
 }

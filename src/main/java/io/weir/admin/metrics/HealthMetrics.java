@@ -5,13 +5,13 @@ import io.weir.admin.metrics.MetricFamily.Page;
 import io.weir.engine.CircuitStatus;
 import io.weir.engine.CircuitStatus.State;
 import io.weir.engine.Conditions;
+import io.weir.engine.HealthStatus;
 import io.weir.engine.Snapshot;
 import io.weir.model.ProxyTarget;
 import io.weir.model.Settings;
 import io.weir.policy.HealthTrack.Status;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** The metrics of health, health checks and circuit breakers, for each target of a proxy. */
 record HealthMetrics(CheckLatencies latencies) {
@@ -27,10 +27,10 @@ record HealthMetrics(CheckLatencies latencies) {
                 "Duration of health checks, including failed checks.",
                 "proxy_name",
                 "target_id");
-        latencies
-                .of(backends.keySet())
-                .forEach((target, times) ->
-                        checks.add(times, target.proxy(), target.endpoint().toString()));
+        latencies.forEach(
+                backends.keySet(),
+                (target, times) -> checks.add(
+                        times::distribution, target.proxy(), target.endpoint().toString()));
         MetricFamily state = page.gauge(
                 "lb_circuit_breaker_state",
                 "Circuit breaker state (0=closed, 1=half-open, 2=open).",
@@ -41,7 +41,7 @@ record HealthMetrics(CheckLatencies latencies) {
                 MetricTarget.LABELS);
         backends.forEach((target, backend) -> {
             List<String> labels = backend.labels();
-            health.add(isHealthy(snapshot, target) ? 1 : 0, labels);
+            health.add(isHealthy(snapshot, target, backend) ? 1 : 0, labels);
             if (hasCircuit(snapshot, target, backend)) {
                 CircuitStatus circuit = snapshot.conditions().circuit(target);
                 state.add(number(circuit.state()), labels);
@@ -51,18 +51,16 @@ record HealthMetrics(CheckLatencies latencies) {
     }
 
     /** Whether the target is healthy. A status that the operator has forced overrides the check results. */
-    private static boolean isHealthy(Snapshot snapshot, ProxyTarget target) {
+    private static boolean isHealthy(Snapshot snapshot, ProxyTarget target, MetricTarget backend) {
         Conditions conditions = snapshot.conditions();
-        boolean isChecked = snapshot.settings()
-                .filter(settings -> settings.control().health().enabled()
-                        || snapshot.proxy(target.proxy())
-                                .filter(status -> status.proxy().isChecked(settings))
-                                .isPresent())
-                .isPresent();
-        return Optional.ofNullable(conditions.forced().get(target))
-                .or(() -> Optional.ofNullable(conditions.health().get(target))
-                        .map(health -> health.status() != Status.UNHEALTHY))
-                .orElse(!isChecked);
+        Boolean forced = conditions.forced().get(target);
+        HealthStatus health = conditions.health().get(target);
+        if (forced != null) {
+            return forced;
+        }
+        return health != null
+                ? health.status() != Status.UNHEALTHY
+                : !backend.status().proxy().isChecked(snapshot.settings().orElse(Settings.DEFAULT));
     }
 
     private static boolean hasCircuit(Snapshot snapshot, ProxyTarget target, MetricTarget backend) {

@@ -6,6 +6,7 @@ import io.weir.stats.Distribution;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** A metric family: a name, a type, a help text, and samples that have the same label names. */
 record MetricFamily(String name, Type type, String help, List<String> labels, List<MetricFamily.Sample> samples) {
@@ -16,7 +17,8 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
 
         record Value(List<String> labelValues, double value) implements Sample {}
 
-        record Times(List<String> labelValues, Distribution distribution) implements Sample {}
+        /** The distribution is read when it is written, because the buckets of all targets would take megabytes. */
+        record Times(List<String> labelValues, Supplier<Distribution> distribution) implements Sample {}
     }
 
     /** Creates the metric families of one scrape, and keeps them in the order of creation. */
@@ -54,7 +56,7 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
         add(value ? 1 : 0, labelValues);
     }
 
-    void add(Distribution distribution, String... labelValues) {
+    void add(Supplier<Distribution> distribution, String... labelValues) {
         samples.add(new Sample.Times(checked(List.of(labelValues)), distribution));
     }
 

@@ -139,7 +139,8 @@ public final class Metrics {
                 switch (sample) {
                     case Sample.Value(List<String> values, double value) ->
                         samples.add(new MetricFamilySamples.Sample(family.name(), family.labels(), values, value));
-                    case Sample.Times(List<String> values, Distribution times) -> add(family, values, times, samples);
+                    case Sample.Times(List<String> values, Supplier<Distribution> times) ->
+                        add(family, values, times.get(), samples);
                 }
             }
             return samples;

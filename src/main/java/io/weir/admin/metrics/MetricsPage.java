@@ -97,7 +97,7 @@ final class MetricsPage extends Handler.Abstract {
         }
     }
 
-    private static void sendPart(byte[] part, Format format, Response response) {
+    private static void sendPart(ByteBuffer part, Format format, Response response) {
         if (!response.isCommitted()) {
             response.getHeaders().put(HttpHeader.CONTENT_TYPE, format.contentType());
             response.getHeaders().put(HttpHeader.CONNECTION, "close");
@@ -107,7 +107,7 @@ final class MetricsPage extends Handler.Abstract {
             }
         }
         try {
-            Content.Sink.write(response, false, ByteBuffer.wrap(part));
+            Content.Sink.write(response, false, part);
         } catch (IOException gone) {
             throw new UncheckedIOException(gone);
         }

@@ -6,13 +6,16 @@ import io.weir.admin.metrics.MetricFamily.Sample;
 import io.weir.admin.metrics.Metrics.Format;
 import io.weir.stats.Distribution;
 import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Writes metrics in the text formats of Prometheus and OpenMetrics. The library's own writer takes five times as long for the
@@ -25,28 +28,26 @@ final class MetricsText {
 
     private static final String TOTAL = "_total";
 
-    private static final int PART_CHARACTERS = 32 << 10;
+    private static final byte[] INFINITY = bound(Double.POSITIVE_INFINITY);
+    private static final int PART_BYTES = 32 << 10;
 
     private final Format format;
-    private final Consumer<byte[]> parts;
-    private final StringBuilder text = new StringBuilder();
-    private final StringBuilder written = new StringBuilder();
-    private final Map<Duration, String> bounds = new HashMap<>();
+    private final Consumer<ByteBuffer> parts;
+    private final Map<Duration, byte[]> bounds = new HashMap<>();
 
-    /**
-     * Whether all label values so far were ASCII. If so, the text needs no UTF-8 encoding and is simply copied, which
-     * is several times faster.
-     */
-    private boolean isPlain = true;
+    /** The text so far. Without the C2 compiler, an array is several times faster than a StringBuilder. */
+    private byte[] text = new byte[2 * PART_BYTES];
 
-    private MetricsText(Format format, Consumer<byte[]> parts) {
+    private int length;
+
+    private MetricsText(Format format, Consumer<ByteBuffer> parts) {
         this.format = format;
         this.parts = parts;
     }
 
     static String of(List<MetricFamily> families, Format format) {
         ByteArrayOutputStream whole = new ByteArrayOutputStream();
-        whole.writeBytes(write(families, format, whole::writeBytes));
+        whole.writeBytes(write(families, format, part -> whole.write(part.array(), 0, part.limit())));
         return whole.toString(StandardCharsets.UTF_8);
     }
 
@@ -54,20 +55,14 @@ final class MetricsText {
      * Writes the metric families that have samples. The output can be hundreds of megabytes, so it is produced in
      * chunks of UTF-8.
      *
-     * @param parts receives all chunks except the last
+     * @param parts receives all chunks except the last; each is valid only during the call
      * @return the last chunk
      */
-    static byte[] write(List<MetricFamily> families, Format format, Consumer<byte[]> parts) {
+    static byte[] write(List<MetricFamily> families, Format format, Consumer<ByteBuffer> parts) {
         MetricsText page = new MetricsText(format, parts);
         families.stream().filter(family -> !family.samples().isEmpty()).forEach(page::add);
-        page.text.append(format == Format.OPEN_METRICS ? "# EOF\n" : "");
-        return page.takePart();
-    }
-
-    private byte[] takePart() {
-        byte[] part = text.toString().getBytes(isPlain ? StandardCharsets.ISO_8859_1 : StandardCharsets.UTF_8);
-        text.setLength(0);
-        return part;
+        page.put(bytes(format == Format.OPEN_METRICS ? "# EOF\n" : ""));
+        return Arrays.copyOf(page.text, page.length);
     }
 
     /** Writes one family. In OpenMetrics, a counter's family name lacks the {@code _total} suffix of its samples. */
@@ -76,21 +71,26 @@ final class MetricsText {
         String published = family.type() == Type.COUNTER && format == Format.OPEN_METRICS
                 ? name.substring(0, name.length() - TOTAL.length())
                 : name;
-        text.append("# HELP ")
-                .append(published)
-                .append(' ')
-                .append(family.help())
-                .append('\n');
-        text.append("# TYPE ").append(published).append(' ');
-        text.append(word(family.type())).append('\n');
+        put(bytes("# HELP " + published + " " + family.help() + "\n# TYPE " + published + " " + word(family.type())
+                + "\n"));
+        byte[][] labels =
+                family.labels().stream().map(label -> bytes(label + "=\"")).toArray(byte[][]::new);
+        byte[] plain = bytes(name);
+        byte[] bucket = bytes(name + "_bucket");
+        byte[] count = bytes(name + "_count");
+        byte[] sum = bytes(name + "_sum");
         for (Sample sample : family.samples()) {
-            StringBuilder labels = written(family.labels(), sample.labelValues());
-            switch (sample) {
-                case Sample.Value one -> add(name, labels, one.value());
-                case Sample.Times times -> add(name, labels, times.distribution());
+            if (sample instanceof Sample.Times(List<String> values, Supplier<Distribution> reading)) {
+                Distribution times = reading.get();
+                addBuckets(bucket, labels, values, times);
+                add(count, labels, values, times.count());
+                add(sum, labels, values, MetricFamily.seconds(times.sum()));
+            } else if (sample instanceof Sample.Value one) {
+                add(plain, labels, one.labelValues(), one.value());
             }
-            if (text.length() >= PART_CHARACTERS) {
-                parts.accept(takePart());
+            if (length >= PART_BYTES) {
+                parts.accept(ByteBuffer.wrap(text, 0, length));
+                length = 0;
             }
         }
     }
@@ -101,55 +101,82 @@ final class MetricsText {
                 : type.name().toLowerCase(Locale.ROOT);
     }
 
-    /** Formats the labels into a shared buffer, which is valid until the next call. */
-    private StringBuilder written(List<String> labels, List<String> values) {
-        written.setLength(0);
-        for (int i = 0; i < values.size(); i++) {
-            written.append(i == 0 ? "" : ",").append(labels.get(i)).append("=\"");
-            written.append(escaped(values.get(i))).append('"');
+    private void addBuckets(byte[] name, byte[][] labels, List<String> values, Distribution times) {
+        int start = length;
+        begin(name, labels, values);
+        put(labels.length == 0 ? '{' : ',');
+        byte[] beginning = Arrays.copyOfRange(text, start, length);
+        for (Distribution.Bucket below : times.buckets()) {
+            put(bounds.computeIfAbsent(below.bound(), time -> bound(MetricFamily.seconds(time))));
+            end(below.count());
+            put(beginning);
         }
-        return written;
+        put(INFINITY);
+        end(times.count());
     }
 
-    private String escaped(String value) {
-        for (int i = 0; i < value.length(); i++) {
-            char character = value.charAt(i);
-            if (character == '"' || character == '\\' || character == '\n' || character > 127) {
-                isPlain = false;
-                return value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
+    private static byte[] bound(double seconds) {
+        return bytes("le=\"" + Collector.doubleToGoString(seconds) + "\"}");
+    }
+
+    private void add(byte[] name, byte[][] labels, List<String> values, double value) {
+        begin(name, labels, values);
+        if (labels.length > 0) {
+            put('}');
+        }
+        end(value);
+    }
+
+    /** Writes a sample's name and labels, without the closing brace. */
+    private void begin(byte[] name, byte[][] labels, List<String> values) {
+        put(name);
+        for (int i = 0; i < labels.length; i++) {
+            put(i == 0 ? '{' : ',');
+            put(labels[i]);
+            putEscaped(values.get(i));
+            put('"');
+        }
+    }
+
+    /** Writes a sample's value, and ends the line. */
+    private void end(double value) {
+        put(' ');
+        long whole = (long) value;
+        if (whole != value || Math.abs(value) > EXACT) {
+            put(bytes(Collector.doubleToGoString(value)));
+        } else if (whole >= 0 && whole <= 9) {
+            put((char) ('0' + whole));
+        } else {
+            put(bytes(Long.toString(whole)));
+        }
+        put('\n');
+    }
+
+    private void putEscaped(String value) {
+        byte[] bytes = bytes(value);
+        for (byte next : bytes) {
+            if (next == '"' || next == '\\' || next == '\n') {
+                put(bytes(value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n")));
+                return;
             }
         }
-        return value;
+        put(bytes);
     }
 
-    /** @param labels the formatted labels, as they appear between the braces of a Prometheus sample */
-    private void add(String name, StringBuilder labels, Distribution distribution) {
-        String bucket = name + "_bucket{" + labels + (labels.isEmpty() ? "le=\"" : ",le=\"");
-        for (Distribution.Bucket below : distribution.buckets()) {
-            String bound = bounds.computeIfAbsent(
-                    below.bound(), time -> Collector.doubleToGoString(MetricFamily.seconds(time)));
-            text.append(bucket)
-                    .append(bound)
-                    .append("\"} ")
-                    .append(below.count())
-                    .append('\n');
-        }
-        text.append(bucket).append("+Inf\"} ").append(distribution.count()).append('\n');
-        add(name + "_count", labels, distribution.count());
-        add(name + "_sum", labels, MetricFamily.seconds(distribution.sum()));
+    private void put(char ascii) {
+        text[length++] = (byte) ascii;
     }
 
-    private void add(String name, StringBuilder labels, double value) {
-        text.append(name);
-        if (!labels.isEmpty()) {
-            text.append('{').append(labels).append('}');
+    /** Appends bytes, and leaves room for the few single characters that may follow. */
+    private void put(byte[] bytes) {
+        if (length + bytes.length + Long.BYTES > text.length) {
+            text = Arrays.copyOf(text, 2 * (text.length + bytes.length));
         }
-        text.append(' ');
-        if (value == Math.rint(value) && Math.abs(value) <= EXACT) {
-            text.append((long) value);
-        } else {
-            text.append(Collector.doubleToGoString(value));
-        }
-        text.append('\n');
+        System.arraycopy(bytes, 0, text, length, bytes.length);
+        length += bytes.length;
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
     }
 }

@@ -1,7 +1,10 @@
 package io.weir.admin.metrics;
 
+import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Keeps published counters from decreasing. The data path keeps a target's counters in an array slot, and they restart
@@ -26,26 +29,35 @@ final class MonotonicCounts<K, S> {
         this.numbers = numbers;
     }
 
-    /**
-     * @param carried the accumulated counts from data path slots that were removed or reset
-     * @param last the counter values last read from each slot that is still in use
-     */
-    private record Account<S>(long[] carried, Map<S, long[]> last) {
+    /** The counts of one key. It is changed in place, so that a scrape leaves little garbage in the old generation. */
+    private static final class Account<S> {
 
-        Account<S> after(Map<S, long[]> now) {
-            long[] carries = carried.clone();
-            last.forEach((place, before) -> {
-                long[] row = now.get(place);
-                if (row == null || isLess(row, before)) {
-                    add(carries, before);
+        /** The accumulated counts from data path slots that were removed or reset. */
+        private final long[] carried;
+
+        /** The counter values last read from each slot that is still in use. */
+        private Map<S, long[]> last = Map.of();
+
+        Account(long[] carried) {
+            this.carried = carried;
+        }
+
+        long[] update(Map<S, long[]> now) {
+            boolean isSame = last.size() == now.size();
+            for (Map.Entry<S, long[]> before : last.entrySet()) {
+                long[] row = now.get(before.getKey());
+                isSame &= Arrays.equals(row, before.getValue());
+                if (row == null || isLess(row, before.getValue())) {
+                    add(carried, before.getValue());
                 }
-            });
-            return new Account<>(carries, now);
+            }
+            last = isSame ? last : now;
+            return sum();
         }
 
         long[] sum() {
             long[] sum = carried.clone();
-            last.values().forEach(row -> add(sum, row));
+            last.forEach((_, row) -> add(sum, row));
             return sum;
         }
     }
@@ -57,28 +69,25 @@ final class MonotonicCounts<K, S> {
      * @return the values to publish for each key
      */
     Map<K, long[]> settle(Map<K, Map<S, long[]>> now) {
-        accounts.entrySet().removeIf(entry -> {
-            boolean ended = !now.containsKey(entry.getKey());
-            if (ended) {
-                gone.put(entry.getKey(), entry.getValue().sum());
-            }
-            return ended;
-        });
         Map<K, long[]> shown = LinkedHashMap.newLinkedHashMap(now.size());
-        now.forEach((key, rows) -> {
-            Account<S> account = accounts.get(key);
-            if (account == null) {
-                long[] before = gone.remove(key);
-                account = new Account<>(before == null ? new long[numbers] : before, Map.of());
-            }
-            Account<S> settled = account.after(rows);
-            accounts.put(key, settled);
-            shown.put(key, settled.sum());
-        });
+        now.forEach((key, rows) ->
+                shown.put(key, accounts.computeIfAbsent(key, this::open).update(rows)));
+        if (accounts.size() > now.size()) {
+            List<K> ended = accounts.keySet().stream()
+                    .filter(key -> !now.containsKey(key))
+                    .toList();
+            ended.forEach(key ->
+                    gone.put(key, Objects.requireNonNull(accounts.remove(key)).sum()));
+        }
         while (gone.size() > REMEMBERED) {
             gone.pollFirstEntry();
         }
         return shown;
+    }
+
+    private Account<S> open(K key) {
+        long[] before = gone.remove(key);
+        return new Account<>(before == null ? new long[numbers] : before);
     }
 
     private static boolean isLess(long[] row, long[] before) {

@@ -12,6 +12,7 @@ import io.weir.stats.DataPathCounts.Traffic;
 import io.weir.stats.DataPathCounts.Volume;
 import io.weir.stats.Latencies;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -53,12 +54,7 @@ final class TrafficMetrics {
         Map<Integer, Traffic> traffic = counts.targets(snapshot.targets().keySet());
         Map<Place, Connections> connections = counts.connections();
         Map<Place, Traffic> byProxy = counts.trafficByProxy(snapshot.targets().keySet());
-        Map<Integer, Endpoint> after = snapshots.get().targets();
-        Map<Integer, Endpoint> targets = new LinkedHashMap<>();
-        snapshot.targets().entrySet().stream()
-                .filter(target -> target.getValue().equals(after.get(target.getKey())))
-                .sorted(Map.Entry.comparingByValue())
-                .forEach(target -> targets.put(target.getKey(), target.getValue()));
+        Map<Integer, Endpoint> targets = snapshot.targetsStillIn(snapshots.get());
         addTargetTraffic(page, targets, traffic);
         addProxyTraffic(page, snapshot, targets, byProxy);
         addProxyConnections(page, snapshot, targets, connections, backends);
@@ -70,26 +66,32 @@ final class TrafficMetrics {
         latencies.keep(new HashSet<>(snapshot.targets().values()));
         latencies
                 .handshakes()
-                .forEach((target, times) -> handshakes.add(times, target.scopedAddress(), target.portText()));
+                .forEach((target, times) -> handshakes.add(() -> times, target.scopedAddress(), target.portText()));
     }
 
     private void addTargetTraffic(Page page, Map<Integer, Endpoint> targets, Map<Integer, Traffic> traffic) {
-        Map<Endpoint, Long> active = new LinkedHashMap<>();
-        Map<Endpoint, Map<Integer, long[]>> rows = new LinkedHashMap<>();
-        targets.forEach((index, endpoint) -> {
-            Traffic of = traffic.get(index);
+        Map<Endpoint, Map<Integer, long[]>> rows = LinkedHashMap.newLinkedHashMap(targets.size());
+        List<Map.Entry<Integer, Endpoint>> sorted = new ArrayList<>(targets.entrySet());
+        sorted.sort(Map.Entry.comparingByValue()); // indices mostly follow the addresses, so this is cheap
+        for (Map.Entry<Integer, Endpoint> target : sorted) {
+            Traffic of = traffic.get(target.getKey());
             if (of != null) {
-                active.merge(endpoint, of.active(), Long::sum);
-                rows.merge(endpoint, Map.of(index, row(of)), TrafficMetrics::union);
+                rows.merge(target.getValue(), Map.of(target.getKey(), row(of)), TrafficMetrics::union);
             }
-        });
+        }
         MetricFamily open = page.gauge("lb_connections_active", "Open connections per backend.", TARGET);
-        active.forEach((endpoint, count) -> open.add(count, endpoint.scopedAddress(), endpoint.portText()));
+
         MetricFamily bytes = page.counter("lb_bytes_total", "Bytes transferred, with IP headers.", DIRECTED);
         MetricFamily packets = page.counter("lb_packets_total", "Packets transferred.", DIRECTED);
-        volumes.settle(rows)
-                .forEach((endpoint, row) ->
-                        add(packets, bytes, row, List.of(endpoint.scopedAddress(), endpoint.portText())));
+        volumes.settle(rows).forEach((endpoint, row) -> {
+            List<String> labels = List.of(endpoint.scopedAddress(), endpoint.portText());
+            long active = 0;
+            for (Integer index : rows.getOrDefault(endpoint, Map.of()).keySet()) {
+                active += traffic.getOrDefault(index, Traffic.NONE).active();
+            }
+            open.add(active, labels);
+            add(packets, bytes, row, labels);
+        });
     }
 
     private void addProxyTraffic(
@@ -110,23 +112,26 @@ final class TrafficMetrics {
             Map<Integer, Endpoint> targets,
             Map<Place, Connections> connections,
             Map<ProxyTarget, MetricTarget> backends) {
-        Map<ProxyTarget, Long> active = new LinkedHashMap<>();
-        Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
+        MetricFamily open = page.gauge(
+                "lb_backend_connections", "Open connections to a backend through the proxy.", MetricTarget.LABELS);
+        MetricFamily opened = page.counter("lb_new_connections_total", "Connections opened.", MetricTarget.LABELS);
+        Map<ProxyTarget, Long> active = new HashMap<>();
+        connections.forEach((place, of) ->
+                target(place, snapshot, targets).ifPresent(target -> active.merge(target, of.active(), Long::sum)));
+        Map<ProxyTarget, Map<Place, long[]>> rows = LinkedHashMap.newLinkedHashMap(backends.size());
         backends.forEach((target, backend) -> {
             if (target.endpoint().equals(targets.get(backend.index()))) { // list targets without connections as 0
-                active.put(target, 0L);
+                open.add(active.getOrDefault(target, 0L), backend.labels());
                 rows.put(target, Map.of(backend.place(), new long[1]));
             }
         });
-        connections.forEach((place, of) -> target(place, snapshot, targets).ifPresent(target -> {
-            active.computeIfPresent(target, (_, sum) -> sum + of.active());
-            rows.merge(target, Map.of(place, new long[] {of.opened()}), TrafficMetrics::union);
-        }));
-        MetricFamily open = page.gauge(
-                "lb_backend_connections", "Open connections to a backend through the proxy.", MetricTarget.LABELS);
-        active.forEach((target, count) -> open.add(count, MetricTarget.labelsOf(target)));
-        MetricFamily opened = page.counter("lb_new_connections_total", "Connections opened.", MetricTarget.LABELS);
-        openings.settle(rows).forEach((target, row) -> opened.add(row[0], MetricTarget.labelsOf(target)));
+        connections.forEach((place, of) -> target(place, snapshot, targets)
+                .ifPresent(target ->
+                        rows.merge(target, Map.of(place, new long[] {of.opened()}), TrafficMetrics::union)));
+        openings.settle(rows).forEach((target, row) -> {
+            MetricTarget backend = backends.get(target);
+            opened.add(row[0], backend == null ? MetricTarget.labelsOf(target) : backend.labels());
+        });
     }
 
     private static long[] row(Traffic traffic) {
@@ -138,8 +143,9 @@ final class TrafficMetrics {
     /** Adds the packet and byte counts of a {@link #row} as samples, one per traffic direction. */
     private static void add(MetricFamily packets, MetricFamily bytes, long[] row, List<String> labels) {
         for (int i = 0; i < DIRECTIONS.size(); i++) {
-            List<String> directed = new ArrayList<>(labels);
-            directed.add(DIRECTIONS.get(i));
+            String[] words = labels.toArray(new String[labels.size() + 1]);
+            words[labels.size()] = DIRECTIONS.get(i);
+            List<String> directed = Arrays.asList(words);
             packets.add(row[i], directed);
             bytes.add(row[DIRECTIONS.size() + i], directed);
         }

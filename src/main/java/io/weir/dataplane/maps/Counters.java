@@ -17,6 +17,7 @@ import io.weir.engine.Tally;
 import io.weir.engine.image.TargetCounters.Reading;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.Cpus;
+import io.weir.linux.bpf.MapSlices;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.Failure;
 import io.weir.stats.HelloOutcome;
@@ -25,6 +26,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -36,6 +38,8 @@ import java.util.stream.IntStream;
 
 /** The data path's counters, summed over all CPUs. */
 public final class Counters implements DataPathCounts {
+
+    private static final int TARGETS_PER_BATCH = 128;
 
     private final Function<String, BpfMap> maps;
 
@@ -95,44 +99,62 @@ public final class Counters implements DataPathCounts {
     }
 
     public TargetCounts target(int index) {
-        return targetCounts(Set.of(index), (_, _) -> {}).values().iterator().next();
+        BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
+        return counts(
+                map,
+                map.get(index),
+                PoolAbi.Load.ACTIVE.getInt(maps.apply(MapShape.LOADS).get(index)));
     }
 
     @Override
     public Map<Integer, Traffic> targets(Set<Integer> indices) {
-        Map<Integer, Traffic> traffic = new HashMap<>();
-        targetCounts(indices, (_, _) -> {}).forEach((index, counts) -> traffic.put(index, counts.traffic()));
+        Map<Integer, Traffic> traffic = HashMap.newHashMap(indices.size());
+        forEachTarget(indices, (index, counts) -> traffic.put(index, counts.traffic()));
         return traffic;
     }
 
-    /** @param eachCpu receives each target's index with its counters on each CPU */
-    private Map<Integer, TargetCounts> targetCounts(Set<Integer> indices, BiConsumer<Integer, MemorySegment> eachCpu) {
+    private void forEachTarget(Set<Integer> indices, BiConsumer<Integer, TargetCounts> visitor) {
         BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
         BpfMap loads = maps.apply(MapShape.LOADS);
-        Map<Integer, TargetCounts> targets = new HashMap<>();
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment key = arena.allocate(JAVA_INT);
-            MemorySegment value = arena.allocate(map.valueSize(), 8);
-            MemorySegment load = PoolAbi.Load.LAYOUT.allocate(arena);
-            for (int index : indices) {
-                key.set(JAVA_INT, 0, index);
-                map.lookup(key, value);
-                loads.lookup(key, load);
-                targets.put(index, counts(map, value, Math.max(0, PoolAbi.Load.ACTIVE.getInt(load))));
-                for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-                    eachCpu.accept(index, cpuSlice(map, value, cpu));
-                }
+        int[] open = new int[loads.info().maxEntries()];
+        read(loads, indices, (index, load) -> open[index] = PoolAbi.Load.ACTIVE.getInt(load));
+        read(map, indices, (index, value) -> visitor.accept(index, counts(map, value, open[index])));
+    }
+
+    /** Passes each target's index with its counters on each CPU to the visitor. */
+    private void forEachCpu(Set<Integer> indices, BiConsumer<Integer, MemorySegment> visitor) {
+        BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
+        read(map, indices, (index, value) -> {
+            for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
+                visitor.accept(index, cpuSlice(map, value, cpu));
+            }
+        });
+    }
+
+    /** Reads elements of an array in batches, because a system call for each of 16,000 targets is slow. */
+    private static void read(BpfMap array, Set<Integer> indices, BiConsumer<Integer, MemorySegment> visitor) {
+        BitSet wanted = new BitSet();
+        indices.forEach(wanted::set);
+        try (MapSlices slices = array.slices(Math.clamp(wanted.length(), 1, TARGETS_PER_BATCH))) {
+            while (slices.hasNext()) {
+                slices.next((key, value) -> {
+                    int index = key.get(JAVA_INT, 0);
+                    if (wanted.get(index)) {
+                        visitor.accept(index, value);
+                    }
+                    return index + 1 < wanted.length();
+                });
             }
         }
-        return targets;
     }
 
     public Map<Integer, Reading> tallies(Set<Integer> indices) {
         HandshakeCounters handshakes = new HandshakeCounters();
-        Map<Integer, TargetCounts> targets = targetCounts(indices, handshakes::addSlots);
+        forEachCpu(indices, handshakes::addSlots);
         handshakes.addProxiesWithoutSlot(maps);
         Map<Integer, Reading> tallies = new HashMap<>();
-        targets.forEach((index, counts) -> tallies.put(index, new Reading(counts.tally(), handshakes.byProxy(index))));
+        forEachTarget(
+                indices, (index, counts) -> tallies.put(index, new Reading(counts.tally(), handshakes.byProxy(index))));
         return tallies;
     }
 
@@ -148,7 +170,7 @@ public final class Counters implements DataPathCounts {
                 sum(map, value, TargetCounters.BYTES, FlowAbi.DIRECTION_FORWARD),
                 sum(map, value, TargetCounters.BYTES, FlowAbi.DIRECTION_REPLY),
                 sum(map, value, TargetCounters.CONNECTIONS, 0),
-                open,
+                Math.max(0, open),
                 sum(map, value, TargetCounters.SYNS, 0),
                 sum(map, value, TargetCounters.HANDSHAKES, 0),
                 sum(map, value, TargetCounters.HANDSHAKE_RESETS, 0),
@@ -225,7 +247,7 @@ public final class Counters implements DataPathCounts {
                 }
             }
         });
-        targetCounts(indices, (index, counters) -> addSlots(traffic, index, counters));
+        forEachCpu(indices, (index, counters) -> addSlots(traffic, index, counters));
         return traffic;
     }
 

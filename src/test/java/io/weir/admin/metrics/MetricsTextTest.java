@@ -24,4 +24,16 @@ class MetricsTextTest {
                         """)
                 .hasLineCount(10_004);
     }
+
+    @Test
+    void a_label_that_is_longer_than_a_chunk_is_written_whole() {
+        MetricFamily family = new MetricFamily.Page().gauge("lb_test", "A test.", "name");
+        for (int length = 65_400; length < 65_540; length++) {
+            family.samples().clear();
+            family.add(-1.5, "x".repeat(length));
+
+            assertThat(MetricsText.of(List.of(family), Metrics.Format.PROMETHEUS))
+                    .endsWith("\nlb_test{name=\"" + "x".repeat(length) + "\"} -1.5\n");
+        }
+    }
 }
