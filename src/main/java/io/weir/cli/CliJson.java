@@ -4,12 +4,15 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.MappingIterator;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import io.weir.admin.views.ViewJson;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Writes and reads JSON. Field names are in kebab case, as in the configuration file. */
 public final class CliJson {
@@ -40,6 +43,16 @@ public final class CliJson {
 
     public static JsonNode read(byte[] text) throws IOException {
         return MAPPER.readTree(text);
+    }
+
+    /** Visits the elements of the array at a JSON pointer, without building the tree of the whole text. */
+    public static void forEach(byte[] text, String pointer, Consumer<JsonNode> visitor) throws IOException {
+        ObjectReader reader = MAPPER.readerFor(JsonNode.class);
+        try (MappingIterator<JsonNode> elements = (pointer.isEmpty() ? reader : reader.at(pointer)).readValues(text)) {
+            while (elements.hasNextValue()) {
+                visitor.accept(elements.nextValue());
+            }
+        }
     }
 
     /** Returns a top-level string field without parsing the rest; empty if it is missing or the JSON is invalid. */

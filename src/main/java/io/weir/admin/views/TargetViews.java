@@ -257,7 +257,7 @@ public final class TargetViews {
     }
 
     private static List<String> names(Set<NodeId> nodes, Function<NodeId, String> nameOf) {
-        return nodes.stream().sorted().map(nameOf).toList();
+        return nodes.isEmpty() ? List.of() : nodes.stream().sorted().map(nameOf).toList();
     }
 
     public static DrainView of(DrainReport drain, Function<NodeId, String> nameOf) {

@@ -9,8 +9,8 @@ import io.weir.cli.CliJson;
 import io.weir.cli.CommandFailure;
 import io.weir.cli.ExitCode;
 import io.weir.cli.ViewReader;
+import java.io.BufferedInputStream;
 import java.io.BufferedReader;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -96,6 +96,18 @@ public final class NodeClient {
 
         public JsonNode json() {
             return NodeClient.this.json(response());
+        }
+
+        /** Visits the elements of one array of a large response, as {@link CliJson#forEach} does. */
+        public void forEach(String pointer, Consumer<JsonNode> visitor) {
+            if (response().status() >= 400) {
+                throw refusal(response());
+            }
+            try {
+                CliJson.forEach(response().body(), pointer, visitor);
+            } catch (IOException notJson) {
+                throw notWeir("HTTP " + response().status() + " without JSON");
+            }
         }
 
         /**
@@ -272,13 +284,11 @@ public final class NodeClient {
             }
             int status = http.getResponseCode();
             try (InputStream in = status < 400 ? http.getInputStream() : http.getErrorStream()) {
-                ByteArrayOutputStream received = new ByteArrayOutputStream();
-                if (in != null) {
-                    received.write(in.readNBytes(PREFIX_BYTES));
-                    prefix.accept(received.toByteArray());
-                    in.transferTo(received);
-                }
-                return new Response(status, received.toByteArray());
+                InputStream whole = new BufferedInputStream(in == null ? InputStream.nullInputStream() : in);
+                whole.mark(PREFIX_BYTES);
+                prefix.accept(whole.readNBytes(PREFIX_BYTES));
+                whole.reset();
+                return new Response(status, whole.readAllBytes());
             }
         } catch (IOException failed) {
             throw address.unreachable(failed);

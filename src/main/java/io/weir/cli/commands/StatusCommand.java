@@ -46,7 +46,7 @@ final class StatusCommand extends PrintingCommand {
     }
 
     private Runnable fromNode(NodeClient node) {
-        NodeStatus status = NodeStatus.of(node);
+        NodeStatus status = NodeStatus.of(node, isJson());
         return () -> show(status.json(), () -> status.print(out(), common.verbose));
     }
 

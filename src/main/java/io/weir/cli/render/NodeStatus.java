@@ -1,7 +1,9 @@
 package io.weir.cli.render;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.routes.StatusRoutes.OutageView;
 import io.weir.admin.routes.StatusRoutes.StatusView;
@@ -26,31 +28,37 @@ import java.util.Optional;
  * {@code --json} also prints fields that newer nodes add.
  *
  * @param status the response of {@code GET status}
- * @param targets the JSON of a {@link TargetRow} for each target
+ * @param targets the JSON of a {@link TargetRow} for each target; missing if the status was read for printing
+ * @param rows the targets; empty if the status was read for {@link #json}
  * @param failures the counts of failed connections; nodes of earlier versions send none
  */
 public record NodeStatus(
         String url,
         JsonNode status,
         JsonNode targets,
+        List<TargetRow> rows,
         JsonNode circuits,
         JsonNode drains,
         JsonNode failures,
         JsonNode cluster) {
 
-    public static NodeStatus of(NodeClient node) {
+    public static NodeStatus of(NodeClient node, boolean forJson) {
         NodeClient.Pending status = node.getAsync("status");
         NodeClient.Pending health = node.getAsync("health");
         NodeClient.Pending traffic = node.getAsync("traffic");
         NodeClient.Pending circuits = node.getAsync("circuits");
         NodeClient.Pending cluster = node.getAsync("cluster/status");
+        JsonNode summary = status.json();
+        ArrayNode failures = JsonNodeFactory.instance.arrayNode();
+        traffic.forEach("/failures", failures::add);
         return new NodeStatus(
                 node.address().url().toString(),
-                status.json(),
-                TargetRow.json(health.json(), traffic.json()),
+                summary,
+                forJson ? TargetRow.json(health.json(), traffic.json()) : MissingNode.getInstance(),
+                forJson ? List.of() : TargetRow.read(health, traffic),
                 circuits.json(),
                 node.get("drains"),
-                traffic.json().path("failures"),
+                failures,
                 cluster.json());
     }
 
@@ -80,7 +88,7 @@ public record NodeStatus(
         json.set("targets", targets);
         json.set("circuits", circuits);
         json.set("drains", drains);
-        json.set("failures", failures.isArray() ? failures : json.arrayNode());
+        json.set("failures", failures);
         json.set("verdicts", node.remove("verdicts"));
         json.set("hellos", node.has("hellos") ? node.remove("hellos") : json.arrayNode()); // older nodes omit it
         json.set("obstacles", node.remove("obstacles"));
@@ -136,11 +144,7 @@ public record NodeStatus(
 
     private void printPools(PrintWriter out) {
         out.println();
-        TargetRow.print(
-                ViewReader.list(targets, TargetRow.class),
-                out,
-                List.of("WEIGHT", "EFFECTIVE", "ACTIVE", "HEALTH", "WHY"),
-                NodeStatus::cells);
+        TargetRow.print(rows, out, List.of("WEIGHT", "EFFECTIVE", "ACTIVE", "HEALTH", "WHY"), NodeStatus::cells);
         new Table("FAILED CONNECTIONS OF", "TARGET", "WHY", "CONNECTIONS")
                 .rows(
                         ViewReader.list(failures, FailureView.class),

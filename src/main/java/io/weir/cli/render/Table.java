@@ -21,7 +21,7 @@ public final class Table {
 
     private static final String GAP = "  ";
 
-    private static final Pattern NUMBER = Pattern.compile("[0-9.]+( ?[kMGT])?");
+    private static final Pattern UNIT = Pattern.compile(" ?[kMGT]");
 
     private final List<List<String>> rows = new ArrayList<>();
 
@@ -63,10 +63,10 @@ public final class Table {
         }
         Table wrapped = new Table(rows.getFirst().toArray(String[]::new));
         for (List<String> row : rows.subList(1, rows.size())) {
-            Object[] cells = row.toArray();
+            String[] cells = row.toArray(new String[0]);
             for (String part : wrap(row.get(last), Math.max(MIN_TEXT_WIDTH, WIDTH - indent))) {
                 cells[last] = part;
-                wrapped.row(cells);
+                wrapped.rows.add(List.of(cells));
                 Arrays.fill(cells, "");
             }
         }
@@ -75,6 +75,9 @@ public final class Table {
 
     /** Wraps text at blanks. A word that is longer than a line is not divided. */
     private static List<String> wrap(String text, int width) {
+        if (text.length() <= width && !text.startsWith(" ") && !text.endsWith(" ")) {
+            return List.of(text);
+        }
         List<String> lines = new ArrayList<>();
         StringBuilder line = new StringBuilder();
         for (String word : text.split(" ")) {
@@ -97,8 +100,12 @@ public final class Table {
         for (List<String> row : rows) {
             StringBuilder line = new StringBuilder();
             for (int column = 0; column < row.size(); column++) {
-                pad(line, row.get(column), widths[column], numeric.get(column));
-                line.append(GAP);
+                int space = widths[column] - row.get(column).length();
+                int before = numeric.get(column) ? space : 0;
+                line.repeat(' ', before)
+                        .append(row.get(column))
+                        .repeat(' ', space - before)
+                        .append(GAP);
             }
             lines.add(line.toString().stripTrailing());
         }
@@ -111,17 +118,24 @@ public final class Table {
 
     /** Whether all cells are numbers. Empty cells and dashes stand for missing numbers. */
     private boolean isNumeric(int column) {
-        List<String> cells = rows.stream()
-                .skip(1)
-                .map(row -> row.get(column))
-                .filter(cell -> !cell.isEmpty() && !cell.equals("-"))
-                .toList();
-        return !cells.isEmpty()
-                && cells.stream().allMatch(cell -> NUMBER.matcher(cell).matches());
+        boolean hasNumber = false;
+        for (List<String> row : rows.subList(1, rows.size())) {
+            String cell = row.get(column);
+            if (isNumber(cell)) {
+                hasNumber = true;
+            } else if (!cell.isEmpty() && !cell.equals("-")) {
+                return false;
+            }
+        }
+        return hasNumber;
     }
 
-    private static void pad(StringBuilder line, String text, int width, boolean right) {
-        String space = " ".repeat(width - text.length());
-        line.append(right ? space + text : text + space);
+    private static boolean isNumber(String cell) {
+        int end = 0;
+        while (end < cell.length() && "0123456789.".indexOf(cell.charAt(end)) >= 0) {
+            end++;
+        }
+        return end > 0
+                && (end == cell.length() || UNIT.matcher(cell.substring(end)).matches());
     }
 }

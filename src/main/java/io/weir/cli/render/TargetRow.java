@@ -7,7 +7,10 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.routes.TrafficRoutes.VolumeView;
 import io.weir.admin.views.TargetViews.TargetHealthView;
+import io.weir.cli.ViewReader;
+import io.weir.cli.client.NodeClient;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -69,6 +72,22 @@ public record TargetRow(
         return rows;
     }
 
+    /** Reads each target's health and volume. For thousands of targets, this is far cheaper than {@link #json}. */
+    static List<TargetRow> read(NodeClient.Pending health, NodeClient.Pending traffic) {
+        Map<List<String>, VolumeView> volumes = new HashMap<>();
+        traffic.forEach(
+                "/targets", row -> volumes.put(keyOf(row), ViewReader.read(row.path("volume"), VolumeView.class)));
+        List<TargetRow> rows = new ArrayList<>();
+        health.forEach("", proxy -> {
+            String name = proxy.path("proxy-name").asText();
+            for (TargetHealthView target : ViewReader.list(proxy.path("targets"), TargetHealthView.class)) {
+                VolumeView volume = volumes.get(List.of(name, target.targetId()));
+                rows.add(new TargetRow(name, target, 0, Optional.ofNullable(volume), 0));
+            }
+        });
+        return rows;
+    }
+
     private static List<String> keyOf(JsonNode row) {
         return List.of(row.path("proxy-name").asText(), row.path("target-id").asText());
     }
@@ -87,9 +106,9 @@ public record TargetRow(
         for (TargetRow row : rows) {
             String target = "  " + row.health.targetId()
                     + row.health.name().map(name -> " " + name).orElse("");
-            tables.computeIfAbsent(row.group(), _ -> new Table(heading))
-                    .row(Stream.concat(Stream.of(target), cells.apply(row).stream())
-                            .toArray());
+            List<Object> line = new ArrayList<>(cells.apply(row));
+            line.addFirst(target);
+            tables.computeIfAbsent(row.group(), _ -> new Table(heading)).row(line.toArray());
         }
         String separator = "";
         for (Map.Entry<String, Table> table : tables.entrySet()) {
