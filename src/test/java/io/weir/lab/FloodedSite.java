@@ -15,8 +15,10 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 
 /** Checks that clients of a two-arm site can use a VIP during a SYN flood at the packet generator's full rate. */
 final class FloodedSite {
@@ -25,6 +27,15 @@ final class FloodedSite {
     static final int IDLE = 1000;
     static final int BUSY = 100;
     private static final int NEWCOMERS = 32;
+
+    /**
+     * How many busy connections may wait for an answer at once. With more, the servers' virtual threads never become idle,
+     * and the JVM can then leave the thread of a new connection waiting until the client times out.
+     */
+    private static final int OPEN_QUESTIONS = 16;
+
+    /** Limits the rate of new connections, so that the client does not run out of ports. */
+    private static final Duration NEWCOMER_INTERVAL = Duration.ofMillis(200);
 
     /** Enough time for three SYNs, which are sent after 0, 1 and 3 seconds. */
     private static final int TIMEOUT_MS = 5_000;
@@ -64,8 +75,9 @@ final class FloodedSite {
 
             AtomicBoolean over = new AtomicBoolean();
             AtomicLong questions = new AtomicLong();
+            Semaphore turns = new Semaphore(OPEN_QUESTIONS, true);
             List<Future<?>> talks = busy.stream()
-                    .<Future<?>>map(conversation -> clients.submit(() -> talk(conversation, over, questions)))
+                    .<Future<?>>map(conversation -> clients.submit(() -> talk(conversation, turns, over, questions)))
                     .toList();
             AtomicLong tried = new AtomicLong();
             AtomicLong succeeded = new AtomicLong();
@@ -131,10 +143,16 @@ final class FloodedSite {
         return Crowd.open(count, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT));
     }
 
-    private static Void talk(Conversation conversation, AtomicBoolean over, AtomicLong questions) throws IOException {
+    private static Void talk(Conversation conversation, Semaphore turns, AtomicBoolean over, AtomicLong questions)
+            throws IOException {
         Conversation.Seen server = conversation.seen();
         while (!over.get()) {
-            assertThat(conversation.seen()).isEqualTo(server);
+            turns.acquireUninterruptibly();
+            try {
+                assertThat(conversation.seen()).isEqualTo(server);
+            } finally {
+                turns.release();
+            }
             questions.incrementAndGet();
         }
         return null;
@@ -154,6 +172,7 @@ final class FloodedSite {
             } catch (IOException failed) {
                 // Ignore the failure, because the test counts only successful connections.
             }
+            LockSupport.parkNanos(NEWCOMER_INTERVAL.toNanos());
         }
         return null;
     }
