@@ -179,7 +179,7 @@ static __always_inline enum step icmp_apply(hook_context *context, struct scratc
 }
 
 /* Finds the flow that an ICMP error is about. */
-__noinline enum step icmp_find_flow(hook_context *context, struct scratch *scratch)
+static __always_inline enum step icmp_find_flow(hook_context *context, struct scratch *scratch, bool egress)
 {
 	struct quote *quote;
 	enum reason reason;
@@ -194,11 +194,21 @@ __noinline enum step icmp_find_flow(hook_context *context, struct scratch *scrat
 		return refuse(scratch, reason);
 	if (!reason && (to_listener_port(&quote->key) || from_target_port(&quote->key)) &&
 	    (quote_find_flow(scratch, DIRECTION_REPLY) ||
-	     (!scratch->packet.egress &&
-	      (quote_find_flow(scratch, DIRECTION_FORWARD) || quote_select_target(context, scratch)))))
+	     (!egress && (quote_find_flow(scratch, DIRECTION_FORWARD) || quote_select_target(context, scratch)))))
 		return icmp_apply(context, scratch);
 	learn_tunnel_mtu(context, &scratch->packet, quote);
 	return refuse(scratch, REASON_ICMP_UNMATCHED);
+}
+
+/* Each hook has its own function, so that the verifier need not check target selection for the egress program. */
+__noinline enum step icmp_find_at_ingress(hook_context *context, struct scratch *scratch)
+{
+	return icmp_find_flow(context, scratch, false);
+}
+
+__noinline enum step icmp_find_at_egress(hook_context *context, struct scratch *scratch)
+{
+	return icmp_find_flow(context, scratch, true);
 }
 
 /* Rewrites an ICMP error: the quoted packet, the outer IP header and the ICMP checksum. */

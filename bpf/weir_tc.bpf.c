@@ -144,7 +144,7 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 		step = refuse(scratch, REASON_FRAGMENT_UNKNOWN);
 	}
 	if (step == STEP_ICMP) {
-		step = icmp_find_flow(context, scratch);
+		step = egress ? icmp_find_at_egress(context, scratch) : icmp_find_at_ingress(context, scratch);
 		if (step == STEP_TRANSLATE)
 			step = icmp_translate(context, scratch);
 	} else if (!egress && step == STEP_REFUSE && scratch->reason == REASON_NOT_SERVICE &&
