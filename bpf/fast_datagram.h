@@ -14,15 +14,26 @@
 /* How often a socket's datagrams to one target take the slow path, which renews their record and ends an old flow. */
 #define RENEWALS_A_SECOND 4
 
-/* Inserts the record of a NAT datagram, or finds it. Returns false if the datagram needs the slow path. */
-static __always_inline bool has_datagram_record(struct flow_entry *entry, const struct settings *settings)
+/*
+ * Copies the existing record of a datagram to the entry, which holds a new record for the same datagram. Returns false
+ * if the datagram needs the slow path.
+ */
+__noinline bool read_datagram_record(struct flow_entry *entry)
 {
-	const __u32 target = entry->flow.target;
+	const struct flow_bucket *bucket = entry ? bucket_find(entry->home.bucket) : NULL;
+	const struct settings *settings = settings_find();
+	const __u64 ways = bucket ? tagged_ways(bucket, entry->home.tag) : 0;
+	__u8 mode, source;
+	__u32 target;
 
-	if (record_insert_first(entry))
-		return true;
-	return record_peek(entry, DIRECTION_FORWARD, PER_DATAGRAM) && entry->flow.target == target &&
-	       mode_has_plain_handshake(&entry->flow) &&
+	if (!ways || !settings)
+		return false;
+	target = entry->flow.target;
+	mode = entry->flow.mode;
+	source = entry->flow.source;
+	entry->id = flow_id(entry->home.bucket, first_way(ways));
+	return record_copy(entry, DIRECTION_FORWARD, PER_DATAGRAM, false) && entry->flow.target == target &&
+	       entry->flow.mode == mode && (!(mode & MODE_HOST_SOURCE) || entry->flow.source == source) &&
 	       elapsed(entry->flow.seen, jiffies()) < settings->hz / RENEWALS_A_SECOND;
 }
 
@@ -47,45 +58,52 @@ static __always_inline void entry_from_datagram(struct flow_entry *entry, const 
 	entry_set_vip(entry, packet->key.destination, packet->key.destination_port);
 }
 
-/* Prefetches the bucket of a datagram's record, so that the cache miss overlaps the work of building the record. */
-static __always_inline void prefetch_datagram_record(struct flow_entry *entry, const struct packet *packet,
-						     const struct target *target, const struct settings *settings)
+/*
+ * Finds the bucket of a datagram's record. This comes before building the record, so that a prefetch can overlap that
+ * work.
+ */
+static __always_inline void locate_datagram_record(struct flow_entry *entry, const struct packet *packet,
+						   const struct target *target, const struct settings *settings)
 {
 	const __u64 salt =
 		target_salt(settings, address_word(target->address), target->port ?: packet->key.destination_port);
-	const struct flow_bucket *bucket;
 
 	entry->home =
 		flow_home(settings, salt, packet->family, packet->key.source, packet->key.source_port, IPPROTO_UDP);
 	entry->id = NO_FLOW;
 	entry->states = ANY_STATE;
-	bucket = bucket_find(entry->home.bucket);
-	if (bucket)
-		bucket_prefetch(bucket, entry->home.way, packet->family);
+	entry->flow.family = packet->family;
 }
 
-/* Forwards a datagram in NAT or direct server return. Returns a verdict or SLOW_PATH. */
-static __always_inline int send_datagram(hook_context *context, const struct packet *packet, struct flow_entry *entry,
+/* Returns a verdict or an enum fast_result. */
+static __always_inline int send_datagram(hook_context *context, const struct packet *packet, struct scratch *scratch,
 					 const struct service *service, const struct settings *settings)
 {
 	__u64 *turn = NULL;
 	const int index = select_datagram_target(packet, service, &turn);
 	const struct target *target = target_at(index);
+	struct flow_entry *entry = &scratch->entry;
+	enum first_insert inserted = FIRST_INSERTED;
 	struct target_counters *counters;
 
 	if (!mode_reaches(service->flags, target, packet->family))
 		return SLOW_PATH;
-	if (mode_is_plain_listener(service))
-		prefetch_datagram_record(entry, packet, target, settings);
+	if (!(service->flags & SERVICE_DSR)) {
+		locate_datagram_record(entry, packet, target, settings);
+		prefetch_for_insert(entry, service);
+	}
 	counters = reachable_target(packet, index, settings);
 	if (!counters || !mode_can_answer(0, target, packet->key.source) || is_multicast(context, packet))
 		return SLOW_PATH;
 	entry_from_datagram(entry, packet);
 	entry_assign(entry, index, target);
 	entry_begin(context, packet, entry, service, settings);
-	mode_choose_fast(context, packet, &entry->flow, service, target);
-	if (packet->bytes + tunnel_overhead(tunnel_of(&entry->flow)) > counters->hop.mtu ||
-	    (!mode_keeps_addresses(entry->flow.mode) && !has_datagram_record(entry, settings)))
+	if (!mode_choose_fast(context, packet, entry, service, target) ||
+	    !fits_with_tunnel(packet, &entry->flow, &counters->hop))
+		return SLOW_PATH;
+	if (!mode_keeps_addresses(entry->flow.mode))
+		inserted = insert_first(entry);
+	if (inserted == FIRST_REFUSED && !read_datagram_record(entry))
 		return SLOW_PATH;
 	/*
 	 * An atomic increment would be slower, and would not prevent the race: two CPUs that have read the same value have
@@ -93,9 +111,9 @@ static __always_inline int send_datagram(hook_context *context, const struct pac
 	 */
 	if (turn)
 		++*turn;
-	if (mode_keeps_addresses(entry->flow.mode))
-		return send_unchanged(context, packet, entry, counters);
-	return send_request(context, packet, entry, counters);
+	if (inserted == FIRST_NEEDS_PORT)
+		return continue_with_port_search(scratch, packet, service);
+	return send_to_target(context, packet, entry, counters);
 }
 
 /* The common case of listener_find(): a listener for exactly this VIP and port. NULL does not rule out other listeners. */
@@ -129,23 +147,13 @@ static __always_inline int forward_datagram(hook_context *context, struct scratc
 		scratch->packet = packet;
 		service = service ?: listener_find(&scratch->packet);
 	}
-	if (!service || !(service->flags & SERVICE_PER_DATAGRAM))
+	if (!service || !(service->flags & SERVICE_PER_DATAGRAM) || !mode_has_fast_syn(service))
 		return FAST_FLOW;
-	if (mode_has_fast_syn(service)) {
-		if ((service->flags & SERVICE_ACCESS && is_denied(&scratch->packet, (struct service *)service)) ||
-		    bypasses_listener(context, &scratch->packet, service))
-			return SLOW_PATH;
-		/* IPv6 uses the copy, because its addresses would spill from the registers to the stack. */
-		return send_datagram(context, family == FAMILY_V4 ? &packet : &scratch->packet, &scratch->entry,
-				     service, settings);
-	}
-	/* With :hairpin, some clients get NAT, and so may have an old flow that must be ended. */
-	if (!(service->flags & SERVICE_FULL_NAT) || is_multicast(context, &packet))
-		return FAST_FLOW;
-	entry_from_datagram(&scratch->entry, &packet);
-	scratch->service = *service;
-	scratch->id = NO_FLOW;
-	return FAST_OPEN_DATAGRAM;
+	if ((service->flags & SERVICE_ACCESS && is_denied(&scratch->packet, (struct service *)service)) ||
+	    bypasses_listener(context, &scratch->packet, service))
+		return SLOW_PATH;
+	/* IPv6 uses the copy, because its addresses would spill from the registers to the stack. */
+	return send_datagram(context, family == FAMILY_V4 ? &packet : &scratch->packet, scratch, service, settings);
 }
 
 /* Each family has its own function, because one function for both would exceed the stack limit. */

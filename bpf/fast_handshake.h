@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * The XDP fast path for the SYN, the SYN-ACK and the ACK of a TCP handshake. It gives the same result as the slow path,
- * balance(), but makes no function calls and takes only one lock per packet.
+ * balance(), but makes few function calls and takes only one lock per packet.
  *
  * The fast path is not used if a rate limit or :hash-seed is set. Nor is it used if the flow table has another record
  * for the client's address and port. A function that returns SLOW_PATH has had no side effects, so balance() can
@@ -10,6 +10,7 @@
 #ifndef WEIR_FAST_HANDSHAKE_H
 #define WEIR_FAST_HANDSHAKE_H
 
+#include "fast_insert.h"
 #include "fast_path.h"
 #include "open_flow.h"
 
@@ -37,22 +38,6 @@ static __always_inline bool parse_handshake(hook_context *context, struct packet
 	return direction == DIRECTION_REPLY || !from_target_port(&packet->key);
 }
 
-/*
- * Builds the packet's lookup key in the entry. Prefetches the bucket that the key hashes to, and returns that bucket.
- */
-static __always_inline struct flow_bucket *prefetch_home_bucket(struct flow_entry *entry, const struct packet *packet,
-								enum direction direction,
-								const struct settings *settings)
-{
-	struct flow_bucket *bucket;
-
-	mode_plain_key(entry, packet->family, &packet->key, direction, settings);
-	bucket = bucket_find(entry->home.bucket);
-	if (bucket)
-		bucket_prefetch(bucket, entry->home.way, packet->family);
-	return bucket;
-}
-
 /* Returns a target's counters, or NULL if its cached next hop is stale or XDP cannot send the packet there. */
 static __always_inline struct target_counters *reachable_target(const struct packet *packet, __u32 index,
 								const struct settings *settings)
@@ -65,22 +50,15 @@ static __always_inline struct target_counters *reachable_target(const struct pac
 	return counters;
 }
 
-/* Rewrites a packet, counts it for its target, and returns its verdict. */
-static __always_inline int translate_and_send(hook_context *context, const struct packet *packet,
-					      const struct flow *flow, const struct rewrite *rewrite,
-					      const struct hop *hop, struct target_counters *counters)
-{
-	return count_and_send(rewrite_packet(context, packet, rewrite, hop, 0), packet, flow, rewrite->direction, hop,
-			      counters);
-}
-
 static __always_inline int send_request(hook_context *context, const struct packet *packet,
 					const struct flow_entry *entry, struct target_counters *counters)
 {
 	struct rewrite rewrite;
 
-	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet->family, DIRECTION_FORWARD, MODE_NAT);
-	return translate_and_send(context, packet, &entry->flow, &rewrite, &counters->hop, counters);
+	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet->family, DIRECTION_FORWARD,
+		     entry->flow.mode & MODE_FULL_NAT);
+	return count_and_send(rewrite_packet(context, packet, &rewrite, &counters->hop, 0), packet, &entry->flow,
+			      DIRECTION_FORWARD, &counters->hop, counters);
 }
 
 static __always_inline int send_unchanged(hook_context *context, const struct packet *packet,
@@ -93,21 +71,42 @@ static __always_inline int send_unchanged(hook_context *context, const struct pa
 			      DIRECTION_FORWARD, &counters->hop, counters);
 }
 
-__noinline int forward_syn(hook_context *context, struct flow_entry *entry, struct choice *choice)
+/* Sends a client's packet of the entry's flow, and returns its verdict. */
+static __always_inline int send_to_target(hook_context *context, const struct packet *packet,
+					  const struct flow_entry *entry, struct target_counters *counters)
+{
+	return mode_keeps_addresses(entry->flow.mode) ? send_unchanged(context, packet, entry, counters) :
+							send_request(context, packet, entry, counters);
+}
+
+/* Whether a packet still fits the next hop after its flow's tunnel header is added. */
+static __always_inline bool fits_with_tunnel(const struct packet *packet, const struct flow *flow,
+					     const struct hop *hop)
+{
+	return packet->bytes + tunnel_overhead(tunnel_of(flow)) <= hop->mtu;
+}
+
+__noinline int forward_syn(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
 	struct packet packet;
 	const struct service *service;
 	struct target_counters *counters;
 	const struct target *target;
+	enum first_insert inserted;
+	struct flow_entry *entry;
 	__u32 index = 0;
 
-	if (!entry || !choice || !settings || !parse_handshake(context, &packet, DIRECTION_FORWARD, settings))
+	if (!scratch || !settings || !parse_handshake(context, &packet, DIRECTION_FORWARD, settings))
 		return SLOW_PATH;
-	prefetch_home_bucket(entry, &packet, DIRECTION_FORWARD, settings);
+	entry = &scratch->entry;
+	mode_plain_key(entry, packet.family, &packet.key, DIRECTION_FORWARD, settings);
 	service = listener_find(&packet);
-	if (!service || !mode_has_fast_syn(service) || is_multicast(context, &packet) ||
-	    bypasses_listener(context, &packet, service) || select_target(&packet, service, settings, choice, &index))
+	if (!service || !mode_has_fast_syn(service))
+		return SLOW_PATH;
+	prefetch_for_insert(entry, service);
+	if (is_multicast(context, &packet) || bypasses_listener(context, &packet, service) ||
+	    select_target(&packet, service, settings, &scratch->choice, &index))
 		return SLOW_PATH;
 	target = target_at(index);
 	counters = reachable_target(&packet, index, settings);
@@ -116,17 +115,20 @@ __noinline int forward_syn(hook_context *context, struct flow_entry *entry, stru
 		return SLOW_PATH;
 	entry_assign(entry, index, target);
 	entry_begin(context, &packet, entry, service, settings);
-	mode_choose_fast(context, &packet, &entry->flow, service, target);
-	if (packet.bytes + tunnel_overhead(tunnel_of(&entry->flow)) > counters->hop.mtu || !record_insert_first(entry))
+	if (!mode_choose_fast(context, &packet, entry, service, target) ||
+	    !fits_with_tunnel(&packet, &entry->flow, &counters->hop))
 		return SLOW_PATH;
-	count_handshake(counters, flow_proxy(&entry->flow), index, HANDSHAKE_STARTED);
+	inserted = insert_first(entry);
+	if (inserted == FIRST_REFUSED)
+		return SLOW_PATH;
 	if (is_pooled(service, settings))
-		pool_commit(&packet, (struct service *)service, choice, index);
+		pool_commit(&packet, (struct service *)service, &scratch->choice, index);
 	if (service->retries)
 		syn_save(context, &packet, entry);
-	if (mode_keeps_addresses(entry->flow.mode))
-		return send_unchanged(context, &packet, entry, counters);
-	return send_request(context, &packet, entry, counters);
+	if (inserted == FIRST_NEEDS_PORT)
+		return continue_with_port_search(scratch, &packet, service);
+	count_handshake(counters, flow_proxy(&entry->flow), index, HANDSHAKE_STARTED);
+	return send_to_target(context, &packet, entry, counters);
 }
 
 /*
@@ -139,34 +141,68 @@ struct unlocked_read {
 	__u32 inserts;
 };
 
+/* Begins a lock-free read of a bucket, and returns the bucket. */
+static __always_inline const struct flow_bucket *begin_read(struct unlocked_read *read, struct flow_bucket *bucket)
+{
+	read->bucket = bucket;
+	read->inserts = READ_ONCE(bucket->inserts);
+	return load_after(read->inserts, bucket);
+}
+
+/* Copies the record at entry->id to the entry. Returns false if the fast path cannot continue its handshake. */
+static __always_inline bool read_handshake(struct unlocked_read *read, struct flow_entry *entry,
+					   const struct flow_bucket *bucket, const struct settings *settings)
+{
+	const __u64 way = way_of(entry->id);
+
+	read->word = flow_word(&bucket->flows[way]);
+	entry_load(entry, load_after(read->word, bucket), way);
+	return is_in(IN_HANDSHAKE, state_of(read->word)) && flow_word(&entry->flow) == read->word &&
+	       mode_has_plain_handshake(&entry->flow) && !has_timed_out(&entry->flow, settings, jiffies());
+}
+
 /*
- * Copies the packet's flow record to the entry. The record must be in the given state, and the table must have no other
- * record with the same client address and port.
+ * Copies the packet's flow record to the entry. The table must have no other record with the same client address and
+ * port.
  */
 static __always_inline bool read_sole_record(struct unlocked_read *read, struct flow_entry *entry,
 					     const struct packet *packet, enum direction direction,
-					     enum flow_state state, const struct settings *settings)
+					     const struct settings *settings)
 {
-	struct flow_bucket *bucket = prefetch_home_bucket(entry, packet, direction, settings);
+	const struct flow_bucket *bucket;
+	struct flow_bucket *home;
 	__u64 ways, way;
 
-	if (!bucket)
+	mode_plain_key(entry, packet->family, &packet->key, direction, settings);
+	home = prefetch_home_bucket(entry);
+	if (!home)
 		return false;
-	read->inserts = READ_ONCE(bucket->inserts);
-	bucket = load_after(read->inserts, bucket);
+	bucket = begin_read(read, home);
 	ways = tagged_ways(bucket, entry->home.tag);
 	if (!ways || ways & (ways - 1) || bucket->overflowed)
 		return false;
 	way = first_way(ways);
-	read->word = flow_word(&bucket->flows[way]);
-	bucket = load_after(read->word, bucket);
-	if (state_of(read->word) != state || !has_key(bucket, way, entry, direction, STATE(state)))
-		return false;
-	read->bucket = bucket;
 	entry->id = flow_id(entry->home.bucket, way);
-	entry_load(entry, bucket, way);
-	return mode_has_plain_handshake(&entry->flow) && !entry->flow.answered &&
-	       !has_timed_out(&entry->flow, settings, jiffies());
+	return has_key(bucket, way, entry, direction, IN_HANDSHAKE) && read_handshake(read, entry, bucket, settings);
+}
+
+/*
+ * Like read_sole_record(), but for a target's reply in full NAT. Only one flow has the reply's destination port, so the
+ * client's other records do not matter.
+ */
+static __always_inline bool read_record_by_port(struct unlocked_read *read, struct flow_entry *entry,
+						const struct packet *packet, const struct settings *settings)
+{
+	const struct port_key key = port_key_of_reply(packet->family, &packet->key);
+	struct flow_bucket *bucket;
+
+	entry->id = port_guess(settings, &key);
+	bucket = bucket_of(entry->id);
+	entry->addresses = (struct flow_addresses){};
+	return bucket && read_handshake(read, entry, begin_read(read, bucket), settings) &&
+	       mode_translates_source(&entry->flow) && has_ports(&entry->flow, &key) &&
+	       same_address(entry->addresses.target, packet->key.source) &&
+	       has_source(&entry->flow, entry->addresses.vip, 4, &packet->key);
 }
 
 /* Writes the entry back, unless another CPU has changed its record since it was read. */
@@ -184,19 +220,25 @@ static __always_inline bool write_if_unchanged(const struct unlocked_read *read,
 	return is_unchanged;
 }
 
-__noinline int forward_syn_ack(hook_context *context, struct flow_entry *entry)
+__noinline int forward_syn_ack(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();
 	struct packet packet;
 	const struct tcphdr *tcp;
 	struct target_counters *counters;
 	struct unlocked_read read;
-	struct rewrite rewrite;
+	struct flow_entry *entry;
+	struct rewrite *rewrite;
 
-	if (!entry || !settings || !parse_handshake(context, &packet, DIRECTION_REPLY, settings))
+	if (!scratch || !settings || !parse_handshake(context, &packet, DIRECTION_REPLY, settings))
+		return SLOW_PATH;
+	entry = &scratch->entry;
+	rewrite = &scratch->rewrite;
+	if (!(may_be_for_source(settings, &packet.key) && read_record_by_port(&read, entry, &packet, settings)) &&
+	    !read_sole_record(&read, entry, &packet, DIRECTION_REPLY, settings))
 		return SLOW_PATH;
 	tcp = tcp_header(context, &packet);
-	if (!tcp || !read_sole_record(&read, entry, &packet, DIRECTION_REPLY, FLOW_SYN_SENT, settings))
+	if (!tcp || entry->flow.state != FLOW_SYN_SENT)
 		return SLOW_PATH;
 	entry->flow.acknowledgment = bpf_ntohl(tcp->seq) + 1;
 	counters = counters_of(entry->flow.target);
@@ -206,16 +248,18 @@ __noinline int forward_syn_ack(hook_context *context, struct flow_entry *entry)
 	 */
 	if (!counters || !hop_is_current(&counters->hop, settings) || counters->hop.interface != packet.interface)
 		return SLOW_PATH;
-	mode_rewrite(&rewrite, &entry->flow, &entry->addresses, packet.family, DIRECTION_REPLY, MODE_NAT);
-	hop_resolve(context, &packet, &rewrite, settings);
-	if (must_defer_to_tc(&packet, &rewrite.hop))
+	mode_rewrite(rewrite, &entry->flow, &entry->addresses, packet.family, DIRECTION_REPLY,
+		     entry->flow.mode & MODE_FULL_NAT);
+	hop_resolve(context, &packet, rewrite, settings);
+	if (must_defer_to_tc(&packet, &rewrite->hop))
 		return SLOW_PATH;
-	client_hop_store(&entry->flow, read.word, (const union hop_words *)&rewrite.hop, settings);
+	client_hop_store(&entry->flow, read.word, (const union hop_words *)&rewrite->hop, settings);
 	entry_note_syn_ack(entry);
 	entry->flow.seen = jiffies();
 	if (!write_if_unchanged(&read, entry))
 		return SLOW_PATH;
-	return translate_and_send(context, &packet, &entry->flow, &rewrite, &rewrite.hop, counters);
+	return count_and_send(rewrite_packet(context, &packet, rewrite, &rewrite->hop, 0), &packet, &entry->flow,
+			      DIRECTION_REPLY, &rewrite->hop, counters);
 }
 
 __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
@@ -228,14 +272,21 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 
 	if (!entry || !settings || !parse_handshake(context, &packet, DIRECTION_FORWARD, settings))
 		return SLOW_PATH;
-	if (!read_sole_record(&read, entry, &packet, DIRECTION_FORWARD, FLOW_SYN_RECEIVED, settings) ||
-	    !acknowledges_syn_ack(context, &packet, &entry->flow) || is_full(expiry_find(), settings) ||
+	if (!read_sole_record(&read, entry, &packet, DIRECTION_FORWARD, settings) ||
+	    !mode_completes_handshake(context, &packet, &entry->flow) || is_full(expiry_find(), settings) ||
 	    is_target_full(entry->flow.target, settings))
 		return SLOW_PATH;
 	counters = reachable_target(&packet, entry->flow.target, settings);
+	if (!counters)
+		return SLOW_PATH;
+	if (mode_keeps_addresses(entry->flow.mode) &&
+	    (is_full_for_forgeable(expiry_find(), settings) || is_for_own_server(context, &packet) ||
+	     !fits_with_tunnel(&packet, &entry->flow, &counters->hop)))
+		return SLOW_PATH;
 	handshake_us = entry->flow.handshake; /* read before entry_confirm() overwrites the field */
-	entry_confirm(entry, flow_next(read.word, ON_CONFIRM, 0));
-	if (!counters || !write_if_unchanged(&read, entry))
+	/* With direct return the SYN-ACK bypasses this host, but the ACK implies it. */
+	entry_confirm(entry, flow_next(flow_next(read.word, ON_SYN_ACK, 0), ON_CONFIRM, 0));
+	if (!write_if_unchanged(&read, entry))
 		return SLOW_PATH;
 	count_half_open(entry->flow.target, -1); /* the slow path decrements this count in record_store() */
 	count_handshake(counters, flow_proxy(&entry->flow), entry->flow.target, HANDSHAKE_COMPLETED);
@@ -245,7 +296,7 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);
 		totals_count(entry->id, &read.bucket->flows[way_of(entry->id)], DIRECTION_FORWARD, packet.bytes);
 	}
-	return send_request(context, &packet, entry, counters);
+	return send_to_target(context, &packet, entry, counters);
 }
 
 #endif

@@ -25,7 +25,7 @@ enum fast_result {
 	FAST_DATAGRAM_V4 = -6, /* continue with forward_datagram_v4() */
 	FAST_DATAGRAM_V6 = -7, /* continue with forward_datagram_v6() */
 	FAST_FLOW = -8, /* run the fast path again, because forward_datagram() cannot handle the packet */
-	FAST_OPEN_DATAGRAM = -9, /* continue with balance_from(STEP_OPEN_DATAGRAM) */
+	FAST_TAKE_PORT = -9, /* continue with balance() at STEP_TAKE_PORT */
 };
 
 /* Results that a further run of the fast path must not return again. */

@@ -52,13 +52,14 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 	if (verdict == FAST_FLOW)
 		verdict = try_fast_path(context, may_be_partial, SKIP_TRACE | SKIP_DATAGRAM);
 	if (verdict == FAST_SYN)
-		verdict = forward_syn(context, &scratch->entry, &scratch->choice);
+		verdict = forward_syn(context, scratch);
 	else if (verdict == FAST_SYN_ACK)
-		verdict = forward_syn_ack(context, &scratch->entry);
+		verdict = forward_syn_ack(context, scratch);
 	else if (verdict == FAST_ACK)
 		verdict = forward_ack(context, &scratch->entry);
-	if (verdict == SLOW_PATH || verdict == FAST_OPEN_DATAGRAM) {
-		enum step step = verdict == SLOW_PATH ? hook_parse(context, scratch, false) : STEP_OPEN_DATAGRAM;
+	if (verdict == SLOW_PATH || verdict == FAST_TAKE_PORT) {
+		enum step step = verdict == SLOW_PATH ? hook_parse(context, scratch, false) :
+							begin_flow(context, scratch, STEP_TAKE_PORT);
 
 		verdict = balance_from(context, scratch, step, false);
 	}

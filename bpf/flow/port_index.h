@@ -133,6 +133,15 @@ static __always_inline struct flow *slot_holder(struct port_slot slot)
 	return flow && !is_in(STATE(FLOW_NONE) | REPLACED, flow->state) && flow->source_port == slot.port ? flow : NULL;
 }
 
+/* Returns all ones if the slot has this port, and otherwise 0. */
+static __always_inline __s32 same_port_mask(const struct port_slot *slot, __be16 port)
+{
+	__s32 is_same = ((__s32)(slot->port ^ port) - 1) >> 31;
+
+	barrier_var(is_same); /* keeps the compiler from turning the mask into a branch */
+	return is_same;
+}
+
 /*
  * A quick lookup for the fast path. Returns the id of the flow that probably has this key; the caller must verify it.
  */
@@ -148,12 +157,8 @@ static __always_inline __u32 port_guess(const struct settings *settings, const s
 	if (first.slot.port == key->source_port)
 		return first.slot.flow;
 #pragma unroll
-	for (int i = 0; i < PORT_SLOTS; i++) {
-		__s32 is_same = ((__s32)(set->slots[i].port ^ key->source_port) - 1) >> 31;
-
-		barrier_var(is_same); /* keeps the compiler from turning the mask into a branch */
-		id |= set->slots[i].flow & is_same;
-	}
+	for (int i = 0; i < PORT_SLOTS; i++)
+		id |= set->slots[i].flow & same_port_mask(&set->slots[i], key->source_port);
 	return id;
 }
 
@@ -253,6 +258,27 @@ static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 }
 
 /*
+ * Reserves the slot at a position, and returns that position. Returns NO_SLOT if the slot no longer equals "before", or
+ * if the set's counter no longer equals "reservations".
+ */
+static __always_inline int slot_reserve(struct port_set *set, __u32 position, union slot_word before, __be16 port,
+					__u32 reservations)
+{
+	const union slot_word reserved = { .slot = {
+						   .flow = PORT_RESERVED,
+						   .port = port,
+						   .rest = before.slot.port == port ? before.slot.rest : 0,
+					   } };
+
+	if (__sync_val_compare_and_swap(&slot_in(set, position)->word, before.word, reserved.word) != before.word)
+		return NO_SLOT;
+	if (__sync_fetch_and_add(&set->reservations, 1) == reservations)
+		return position;
+	slot_in(set, position)->word = before.word;
+	return NO_SLOT;
+}
+
+/*
  * Reserves a slot for a key, and returns its position. The caller must then call port_publish(). Returns NO_SLOT if the
  * key belongs to a flow other than "id", if the set is full, or if another CPU won the race.
  */
@@ -261,7 +287,7 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 	const struct settings *settings = settings_find();
 	__u32 home = key && settings ? port_home(settings, key) : 0, reservations;
 	struct port_set *set = port_set_of(home);
-	union slot_word before, reserved;
+	union slot_word before;
 	int position;
 
 	if (!key || !set)
@@ -276,16 +302,37 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 	before = slot_read(set, position);
 	if (before.slot.flow == PORT_RESERVED || (before.slot.flow != id && slot_use(before.word) == SLOT_TAKEN))
 		return NO_SLOT;
-	reserved.slot = (struct port_slot){
-		.flow = PORT_RESERVED,
-		.port = key->source_port,
-		.rest = before.slot.port == key->source_port ? before.slot.rest : 0,
-	};
-	if (__sync_val_compare_and_swap(&slot_in(set, position)->word, before.word, reserved.word) != before.word)
+	return slot_reserve(set, position, before, key->source_port, reservations);
+}
+
+/*
+ * The fast path's version of port_reserve(). It does not find out whose flow a slot with the same port belongs to. So
+ * it returns NO_SLOT unless the set has at most one such slot, and that slot is SLOT_VACANT.
+ */
+static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home, __be16 port)
+{
+	const __u32 first = home >> SLOT_BITS << SLOT_BITS;
+	__u32 reservations, position, found = 0;
+	union slot_word before;
+
+	reservations = READ_ONCE(set->reservations);
+	set = load_after(reservations, set);
+	/* The low byte of "found" sums the indexes of the slots with this port, and the next byte counts those slots. */
+#pragma unroll
+	for (int i = 0; i < PORT_SLOTS; i++)
+		found += (0x100 + i) & same_port_mask(&set->slots[i], port);
+	if (found >= 0x200)
 		return NO_SLOT;
-	if (__sync_fetch_and_add(&set->reservations, 1) == reservations)
-		return position;
-	slot_in(set, position)->word = before.word;
+	position = found ? first + (found & 0xff) : home;
+#pragma clang loop unroll(disable)
+	for (int i = 0; i < PORT_SLOTS; i++) {
+		before = slot_read(set, position);
+		if (slot_use(before.word) == SLOT_VACANT)
+			return slot_reserve(set, position, before, port, reservations);
+		if (found)
+			break;
+		position = first + (position - first + 1) % PORT_SLOTS;
+	}
 	return NO_SLOT;
 }
 

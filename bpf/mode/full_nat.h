@@ -76,10 +76,11 @@ static __always_inline __u8 vip_for_other_family(const struct service *service, 
 /*
  * Sets up a new flow for full NAT and chooses its source address. The packet's original destination can be the source
  * only if that address belongs to this host. A wildcard listener also accepts packets that are addressed to other
- * hosts, so its destination addresses must be checked.
+ * hosts, so its destination addresses must be checked. may_be_local is false if the target is known to be on another
+ * host.
  */
 static __always_inline enum reason full_nat_begin(struct flow_entry *entry, const struct service *service,
-						  const struct target *target)
+						  const struct target *target, bool may_be_local)
 {
 	struct flow *flow = &entry->flow;
 	const bool crosses = target->family != flow->family;
@@ -96,7 +97,9 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	 * - The target is on this host, so no route supplies a source address. The target can reach the VIP, because
 	 *   here it is also the client that connected to the VIP; see translates_source().
 	 */
-	if (!crosses && (is_in_network_of(target, entry->addresses.vip) || is_on_this_host((struct target *)target)) &&
+	if (!crosses &&
+	    (is_in_network_of(target, entry->addresses.vip) ||
+	     (may_be_local && is_on_this_host((struct target *)target))) &&
 	    (service->flags & SERVICE_HAS_VIP || is_own_address(flow->family, entry->addresses.vip))) {
 		flow->source = SOURCE_VIP;
 		return REASON_NONE;

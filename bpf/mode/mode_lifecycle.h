@@ -13,15 +13,16 @@
 #include "mode/splice.h"
 
 /*
- * Whether a flow has a plain handshake: its SYN, SYN-ACK and ACK all pass through this host, and only their addresses
- * and ports are rewritten.
+ * Whether the fast path can continue this flow's handshake. Its SYN-ACK and ACK must need no changes besides addresses
+ * and ports, and nothing unusual may have happened since the SYN.
  */
 static __always_inline bool mode_has_plain_handshake(const struct flow *flow)
 {
-	return flow->mode == MODE_NAT;
+	return !(flow->mode & (MODE_CROSS_FAMILY | MODE_PROXY | MODE_SPLICED)) &&
+	       flow->answered == (is_dsr(flow) ? ANSWERED_UNPROVEN : 0);
 }
 
-/* Whether all flows of a listener have a plain handshake, see mode_has_plain_handshake(). */
+/* Whether all flows of a listener have MODE_NAT, without any option. */
 static __always_inline bool mode_is_plain_listener(const struct service *service)
 {
 	return !(service->flags & (SERVICE_SNI | SERVICE_DSR | SERVICE_FULL_NAT | SERVICE_HAIRPIN | SERVICE_PROXY_V1 |
@@ -29,12 +30,14 @@ static __always_inline bool mode_is_plain_listener(const struct service *service
 }
 
 /*
- * Whether the fast path can handle this listener's SYNs. The fast path can only choose a target and create a flow
- * record, which is enough for plain NAT and for direct server return.
+ * Whether the fast path can handle this listener's SYNs. The fast path can only choose a target and a source port, and
+ * create a flow record.
  */
 static __always_inline bool mode_has_fast_syn(const struct service *service)
 {
-	return mode_is_plain_listener(service) || service->flags & SERVICE_DSR;
+	return mode_is_plain_listener(service) || service->flags & SERVICE_DSR ||
+	       (service->flags & (SERVICE_FULL_NAT | SERVICE_CROSS_FAMILY | SERVICE_SNI | SERVICE_PROXY_V1 |
+				  SERVICE_PROXY_V2)) == SERVICE_FULL_NAT;
 }
 
 /* Whether a listener with these flags can reach a target. Only tunnels and :cross-family reach the other family. */
@@ -65,14 +68,18 @@ static __always_inline void mode_begin(hook_context *context, const struct packe
 }
 
 /*
- * Sets a new flow's forwarding mode from its listener. This variant of mode_choose() is for the fast path, which
- * supports only NAT and direct server return.
+ * The fast path's version of mode_choose(), for a target on another host and a listener with mode_has_fast_syn().
+ * Returns false if the flow cannot use the listener's mode.
  */
-static __always_inline void mode_choose_fast(hook_context *context, const struct packet *packet, struct flow *flow,
-					     const struct service *service, const struct target *target)
+static __always_inline bool mode_choose_fast(hook_context *context, const struct packet *packet,
+					     struct flow_entry *entry, const struct service *service,
+					     const struct target *target)
 {
+	if (service->flags & SERVICE_FULL_NAT)
+		return !full_nat_begin(entry, service, target, false);
 	if (service->flags & SERVICE_DSR)
-		dsr_begin(flow, service, target, tcp_header(context, packet));
+		dsr_begin(&entry->flow, service, target, tcp_header(context, packet));
+	return true;
 }
 
 /*
@@ -93,7 +100,7 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 	flow = &scratch->entry.flow;
 	flags = scratch->service.flags;
 	if (translates_source(flags, target, flow->family, scratch->entry.addresses.client))
-		reason = full_nat_begin(&scratch->entry, &scratch->service, target);
+		reason = full_nat_begin(&scratch->entry, &scratch->service, target, true);
 	tcp = is_udp(&scratch->packet) ? NULL : tcp_header(context, &scratch->packet);
 	if (flags & SERVICE_DSR) {
 		dsr_begin(flow, &scratch->service, target, tcp);
@@ -151,6 +158,14 @@ static __always_inline int mode_reserve_source(hook_context *context, struct scr
 	const struct tcphdr *tcp = is_udp(&scratch->packet) ? NULL : tcp_header(context, &scratch->packet);
 
 	return port_allocate(scratch, tcp ? bpf_ntohl(tcp->seq) : 0, settings);
+}
+
+/* Gives a full-NAT flow a random source port, or 0, without checking that the port is free. */
+static __always_inline void mode_guess_source(struct flow_entry *entry, const struct settings *settings)
+{
+	entry->flow.source_port = bpf_htons(random_source_port(settings));
+	if (is_own_vip(entry))
+		entry->flow.source = SOURCE_VIP;
 }
 
 /* Whether a source port is available for the flow in scratch->entry, or the flow needs none. Reserves nothing. */

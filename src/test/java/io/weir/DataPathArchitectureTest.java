@@ -35,7 +35,7 @@ final class DataPathArchitectureTest {
             "[^/]*");
 
     private static final Set<String> ONLY_AT_XDP =
-            Set.of("hook/xdp.h", "fast_path.h", "fast_handshake.h", "fast_datagram.h");
+            Set.of("hook/xdp.h", "fast_path.h", "fast_insert.h", "fast_handshake.h", "fast_datagram.h");
     private static final Pattern MAY_NAME_MODES =
             Pattern.compile("mode/.*|sni/.*|proxy/.*|order/.*|weir_hello\\.bpf\\.c");
     private static final List<String> FIRST_STATES = List.of(

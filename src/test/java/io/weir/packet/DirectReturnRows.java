@@ -198,6 +198,28 @@ final class DirectReturnRows {
                     direct.reaches(
                             OTHER_TARGET, FullNatRows.error(story, ROUTER, VIP, story.tcp(VIP, FAR_CLIENT, ACK)));
                 }),
+                row(way, "an oversized ACK completes the handshake, and its sender gets an ICMP error", direct -> {
+                            Story story = direct.story();
+                            direct.sendTo(NARROW_TARGET);
+                            direct.reaches(
+                                    NARROW_TARGET,
+                                    story.syn(CLIENT, VIP),
+                                    step -> step.counting(NARROW_TARGET, Count.SYNS));
+                            int mtu = 1400 - way.overhead(story.family());
+                            byte[] data = new byte[mtu + 1 - (story.v4() ? 40 : 60)];
+                            Packet large = story.tcp(CLIENT, VIP, ACK)
+                                    .with(new Transport.Tcp(
+                                            CLIENT.port(), VIP.port(), ACK, CLIENT_ISN + 1, 1, new byte[0], data));
+                            direct.sends(large)
+                                    .counting(NARROW_TARGET, Count.HANDSHAKES)
+                                    .confirming(NARROW_TARGET)
+                                    .counting(NARROW_TARGET, Count.PACKETS_FORWARD)
+                                    .counting(NARROW_TARGET, Count.BYTES_FORWARD, large.network().length)
+                                    .answered(
+                                            Reason.TOO_BIG,
+                                            FullNatRows.icmp(large, story.v4() ? 3 : 2, story.v4() ? 4 : 0, mtu));
+                        })
+                        .counting(Reason.TOO_BIG),
                 row(way, "the sender of an oversized packet gets an ICMP error with the MTU", direct -> {
                             Story story = direct.story();
                             direct.sendTo(NARROW_TARGET);

@@ -153,6 +153,12 @@ final class EndpointRows {
                             assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                         })
                         .counting(Reason.LOCAL_TARGET),
+                Row.of("with direct return, an ACK from another server completes no handshake here", story -> {
+                            servesWithPeer(story);
+                            expectSynForwarded(story, CLIENT);
+                            story.client(fromPeer(story.tcp(CLIENT, VIP, ACK))).passed(Reason.LOCAL_TARGET);
+                        })
+                        .counting(Reason.LOCAL_TARGET),
                 Row.of("with direct return, a SYN from another server ends an earlier flow of its port", story -> {
                             servesWithPeer(story);
                             expectSynForwarded(story, CLIENT);

@@ -208,6 +208,15 @@ final class SourcePortRows {
                                     }
                                 })
                         .counting(Reason.NO_SOURCE_PORT),
+                Row.of("a port is still in TIME-WAIT after the record of its connection is gone", story -> {
+                    Translated first = withPorts(story, 1).connects();
+                    closedByTarget(first, 0x1000_0000);
+                    story.path().forgetFlowsAlone();
+                    Translated next = first.of(OTHER_CLIENT);
+                    story.client(syn(next, 0x5000_0000, OPTIONS))
+                            .counting(Count.SYNS)
+                            .sent(next.forwarded(syn(next, 0x5000_0000, WITHOUT_TIMESTAMP)));
+                }),
                 Row.of(
                         "after a client has closed first, the target has no TIME-WAIT and the next SYN keeps its timestamp",
                         story -> {

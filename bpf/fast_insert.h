@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
+/*
+ * Inserts a new flow for the XDP fast paths. This covers only the common case: the table has no other record of the
+ * client's address and port, and in full NAT the first source port that is tried is free.
+ */
+#ifndef WEIR_FAST_INSERT_H
+#define WEIR_FAST_INSERT_H
+
+#include "fast_path.h"
+
+enum first_insert {
+	FIRST_INSERTED = 0,
+	FIRST_NEEDS_PORT = NO_SLOT, /* the source port is not free, so the full search must choose one */
+	FIRST_REFUSED = -2, /* the table may have a record of the client's address and port, or the bucket is full */
+};
+
+/* Prefetches the bucket that the entry's key hashes to, and returns that bucket. */
+static __always_inline struct flow_bucket *prefetch_home_bucket(const struct flow_entry *entry)
+{
+	struct flow_bucket *bucket = bucket_find(entry->home.bucket);
+
+	if (bucket)
+		bucket_prefetch(bucket, entry->home.way, entry->flow.family);
+	return bucket;
+}
+
+/*
+ * Lets the cache miss of insert_first() overlap the work before it. Full NAT prefetches later, together with the port
+ * index, so that the CPU waits for both misses at once.
+ */
+static __always_inline void prefetch_for_insert(const struct flow_entry *entry, const struct service *service)
+{
+	if (!(service->flags & SERVICE_FULL_NAT))
+		prefetch_home_bucket(entry);
+}
+
+/*
+ * Tries one random source port, and reserves it if it is PORT_FRESH. Returns the position of its slot, or a negative
+ * enum first_insert.
+ */
+__noinline int reserve_first_port(struct flow_entry *entry)
+{
+	const struct settings *settings = settings_find();
+	struct port_set *set;
+	struct port_key key;
+	struct flow *flow;
+	__u32 home;
+
+	if (!entry || !settings)
+		return FIRST_REFUSED;
+	flow = &entry->flow;
+	mode_guess_source(entry, settings);
+	key = port_key_of(flow);
+	home = port_home(settings, &key);
+	set = port_set_of(home);
+	if (!set)
+		return FIRST_REFUSED;
+	(void)READ_ONCE(set->slots[0].flow); /* prefetch both cache lines of the set */
+	(void)READ_ONCE(set->reservations);
+	prefetch_home_bucket(entry);
+	if (!is_unknown_client(entry))
+		return FIRST_REFUSED;
+	if (!flow->source_port || is_listener_port(flow->source_port, flow->protocol))
+		return FIRST_NEEDS_PORT;
+	return port_reserve_vacant(set, home, flow->source_port);
+}
+
+static __always_inline enum first_insert insert_first(struct flow_entry *entry)
+{
+	bool is_inserted;
+	int position;
+
+	if (!mode_translates_source(&entry->flow))
+		return record_insert_first(entry) ? FIRST_INSERTED : FIRST_REFUSED;
+	position = reserve_first_port(entry);
+	if (position < 0)
+		return position;
+	is_inserted = record_insert_first(entry);
+	port_publish(position, is_inserted ? entry->id : NO_FLOW);
+	return is_inserted ? FIRST_INSERTED : FIRST_REFUSED;
+}
+
+/* Leaves the flow in scratch->entry to balance(), which searches for a source port and then inserts the flow. */
+static __always_inline int continue_with_port_search(struct scratch *scratch, const struct packet *packet,
+						     const struct service *service)
+{
+	scratch->packet = *packet;
+	scratch->service = *service;
+	scratch->id = NO_FLOW;
+	return FAST_TAKE_PORT;
+}
+
+#endif
