@@ -37,7 +37,9 @@ write_training_files() {
     printf '%s\n' 'listen web' 'bind :80' 'server a 10.0.0.1:80 check' >"$TRAINING/haproxy.cfg"
     cat >"$TRAINING/weir.edn" <<-EDN
 	{:proxies [{:name "web" :listen {:interfaces ["front"] :address "192.0.2.80" :port 80}
-	            :default-target [{:ip "10.0.0.1" :port 80 :weight 50} {:ip "10.0.0.2" :port 80 :weight 50}]}]
+	            :default-target [{:ip "10.0.0.1" :port 80 :weight 50} {:ip "10.0.0.2" :port 80 :weight 50}]}
+	           {:name "checked" :mode :full-nat :listen {:interfaces ["front"] :address "192.0.2.80" :port 81}
+	            :health-check {:type :http :path "/health"} :default-target {:ip "10.0.0.254" :port 9090}}]
 	 :settings {:pin-path "$PINS" :xdp-mode :generic :admin-api {:enabled true} :metrics {:enabled true}
 	            :cluster {:enabled true :node-id "training" :bind-address "10.0.0.254" :keyring-file "$TRAINING/keyring"}}}
 	EDN

@@ -106,9 +106,9 @@ maven() {
     fi
 }
 
-# Packs the classes into a jar, because the JVM only archives classes that come from jars.
+# Packs the classes into a jar, because the JVM only archives classes that come from jars. Compression would slow every start.
 make_jar() {
-    "$JAVA_HOME/bin/jar" --create --file "$TARGET/weir.jar.new" -C "$TARGET/classes" .
+    "$JAVA_HOME/bin/jar" --create --no-compress --file "$TARGET/weir.jar.new" -C "$TARGET/classes" .
     mv "$TARGET/weir.jar.new" "$TARGET/weir.jar"
     printf '%s\n' "${JVM_OPTIONS[@]}" -cp "$(runtime_class_path)" >"$TARGET/java.options"
 }
