@@ -9,6 +9,7 @@ import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.Btf;
 import io.weir.linux.bpf.Cpus;
 import io.weir.linux.bpf.MapInfo;
+import io.weir.linux.bpf.MappedArray;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
@@ -77,6 +78,15 @@ final class MapCopy {
      * @return the number of entries that did not fit
      */
     int copyAll() {
+        if (isArrayOfWords(from) && isArrayOfWords(to) && values.isPlain(Long.BYTES)) {
+            // The Maglev tables have a million entries, which would take long to copy one by one.
+            try (MappedArray source = from.map();
+                    MappedArray destination = to.map()) {
+                int count = Math.min(source.entries(), destination.entries());
+                destination.values(count).copyFrom(source.values(count));
+                return 0;
+            }
+        }
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment batchKeys = arena.allocate((long) BATCH * to.keySize(), 8);
             MemorySegment batchValues = arena.allocate((long) BATCH * to.valueSize(), 8);
@@ -94,6 +104,10 @@ final class MapCopy {
             });
             return lost[0] + flush(batchKeys, batchValues, filled[0]);
         }
+    }
+
+    private static boolean isArrayOfWords(BpfMap map) {
+        return (map.info().flags() & MapInfo.MMAPABLE) != 0 && map.valueSize() == Long.BYTES;
     }
 
     /** Copies counters into a map that is not in use yet. Fields excluded in {@link #between} are not overwritten. */

@@ -25,6 +25,10 @@ final class StructCopy {
         return new StructCopy(List.of(new Piece(0, 0, bytes)));
     }
 
+    boolean isPlain(int bytes) {
+        return pieces.equals(plain(bytes).pieces);
+    }
+
     /** Creates a copier for two structs with the same layout. The copier skips the named fields. */
     static StructCopy without(Layout layout, Set<String> skipped) {
         if (layout.fields().stream().noneMatch(field -> skipped.contains(field.name()))) {
