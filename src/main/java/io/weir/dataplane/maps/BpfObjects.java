@@ -11,6 +11,7 @@ import io.weir.linux.bpf.BpfObject;
 import io.weir.linux.bpf.BpfObject.ObjectMap;
 import io.weir.linux.bpf.BpfProgram;
 import io.weir.linux.bpf.Btf;
+import io.weir.linux.bpf.KernelTypes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -244,7 +245,7 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     private <T> T load(String name, byte[] elf, Optional<String> wanted, Function<BpfObject, T> extract) {
-        try (BpfObject object = BpfObject.open(name, elf)) {
+        try (BpfObject object = BpfObject.open(name, elf, 0, KernelTypes.FILE)) {
             for (Btf.MapDeclaration declared : Objects.requireNonNull(declarations.get(name))) {
                 ObjectMap map = object.map(declared.name());
                 BpfMap known = maps.get(declared.name());

@@ -13,6 +13,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Optional;
 
 /**
  * A compiled BPF object file. The caller opens it, configures its maps and programs ({@link #map}, {@link #program}),
@@ -23,6 +24,7 @@ public final class BpfObject implements AutoCloseable {
     // struct bpf_object_open_opts
     private static final int OPTIONS_BYTES = 80;
     private static final int OBJECT_NAME = 8;
+    private static final int BTF_PATH = 48;
     private static final int LOG_BUFFER = 56;
     private static final int LOG_SIZE = 64;
     private static final int LOG_LEVEL = 72;
@@ -45,13 +47,14 @@ public final class BpfObject implements AutoCloseable {
     private final MemorySegment log;
     private boolean open = true;
 
-    private BpfObject(Arena arena, String name, byte[] elf, int logLevel) {
+    private BpfObject(Arena arena, String name, byte[] elf, int logLevel, Optional<String> kernelTypes) {
         this.arena = arena;
         this.name = name;
         this.log = Libc.allocate(LOG_BYTES, arena);
         log.set(java.lang.foreign.ValueLayout.JAVA_BYTE, 0, (byte) 0);
         MemorySegment options = Libbpf.options(arena, OPTIONS_BYTES);
         options.set(ADDRESS, OBJECT_NAME, arena.allocateFrom(name));
+        kernelTypes.ifPresent(path -> options.set(ADDRESS, BTF_PATH, arena.allocateFrom(path)));
         options.set(ADDRESS, LOG_BUFFER, log);
         options.set(JAVA_LONG, LOG_SIZE, LOG_BYTES);
         options.set(JAVA_INT, LOG_LEVEL, logLevel);
@@ -63,14 +66,17 @@ public final class BpfObject implements AutoCloseable {
 
     /** Opens a compiled object. {@code name} appears in messages and, truncated to 15 characters, in the kernel. */
     public static BpfObject open(String name, byte[] elf) {
-        return open(name, elf, 0);
+        return open(name, elf, 0, Optional.empty());
     }
 
-    /** @param logLevel the verifier's log level: 0 only failures, 1 always, 2 verbose, 4 adds statistics */
-    public static BpfObject open(String name, byte[] elf, int logLevel) {
+    /**
+     * @param logLevel the verifier's log level: 0 only failures, 1 always, 2 verbose, 4 adds statistics
+     * @param kernelTypes the BTF file for CO-RE relocations; by default, the kernel's BTF
+     */
+    public static BpfObject open(String name, byte[] elf, int logLevel, Optional<String> kernelTypes) {
         Arena arena = Arena.ofConfined();
         try {
-            return new BpfObject(arena, name, elf, logLevel);
+            return new BpfObject(arena, name, elf, logLevel, kernelTypes);
         } catch (RuntimeException failed) {
             arena.close();
             throw failed;

@@ -3,6 +3,7 @@ package io.weir.node.host;
 import io.weir.dataplane.abi.AbiCheck;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.BpfObject;
+import io.weir.linux.bpf.KernelTypes;
 import io.weir.model.Interrupts;
 import java.lang.invoke.MethodHandles;
 import java.util.List;
@@ -28,7 +29,7 @@ public final class WarmUp {
     private static void run() {
         LoggerFactory.getILoggerFactory();
         try {
-            for (Class<?> needed : List.of(BpfObject.class, BpfMap.class, AbiCheck.class)) {
+            for (Class<?> needed : List.of(BpfObject.class, BpfMap.class, KernelTypes.class, AbiCheck.class)) {
                 MethodHandles.lookup().ensureInitialized(needed);
             }
         } catch (IllegalAccessException impossible) {

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.linux.bpf;
+
+import static io.weir.linux.NativeFunction.libbpfInt;
+import static io.weir.linux.NativeFunction.libbpfPointer;
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import io.weir.linux.KernelException;
+import io.weir.linux.NativeFunction;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A BTF file with only the kernel types that the data path's CO-RE relocations use. Without this file, libbpf would
+ * parse several megabytes of the kernel's BTF again for each program that it loads.
+ */
+public final class KernelTypes {
+
+    static final String HELPER_IDS = "bpf_func_id";
+    static final String X86_ONLY = "cpuinfo_x86";
+    private static final int MFD_CLOEXEC = 1;
+
+    /** The path of the file, which exists until the process ends. If empty, libbpf must read the kernel's BTF. */
+    public static final Optional<String> FILE = extract();
+
+    private KernelTypes() {}
+
+    private static Optional<String> extract() {
+        try (Arena arena = Arena.ofConfined()) {
+            Object kernel = libbpfPointer("btf__load_vmlinux_btf").checkErrno("reading the kernel's BTF");
+            Object copy = libbpfPointer("btf__new_empty").checkErrno("creating BTF");
+            try {
+                copyTypes(kernel, copy, arena);
+                return Optional.of(write(copy, arena));
+            } finally {
+                List.of(kernel, copy).forEach(libbpfInt("btf__free", ADDRESS)::run);
+            }
+        } catch (KernelException unavailable) {
+            return Optional.empty(); // if the kernel has no BTF, loading the first program reports that
+        }
+    }
+
+    private static void copyTypes(Object kernel, Object copy, Arena arena) {
+        NativeFunction find = libbpfInt("btf__find_by_name_kind", ADDRESS, ADDRESS, JAVA_INT);
+        int id = find.check("finding " + HELPER_IDS, kernel, arena.allocateFrom(HELPER_IDS), BtfType.ENUM);
+        Object helpers = libbpfPointer("btf__type_by_id", ADDRESS, JAVA_INT).checkErrno("reading a type", kernel, id);
+        libbpfInt("btf__add_type", ADDRESS, ADDRESS, ADDRESS).check("copying a type", copy, kernel, helpers);
+        MemorySegment name = arena.allocateFrom(X86_ONLY);
+        if (find.call(kernel, name, BtfType.STRUCT) > 0) { // the data path only tests whether this struct exists
+            libbpfInt("btf__add_struct", ADDRESS, ADDRESS, JAVA_INT).check("adding a struct", copy, name, 0);
+        }
+    }
+
+    private static String write(Object btf, Arena arena) {
+        MemorySegment size = arena.allocate(JAVA_INT);
+        Object bytes = libbpfPointer("btf__raw_data", ADDRESS, ADDRESS).checkErrno("encoding BTF", btf, size);
+        Object file = NativeFunction.libc("memfd_create", JAVA_INT, ADDRESS, JAVA_INT)
+                .checkErrno("creating a file in memory", arena.allocateFrom("btf"), MFD_CLOEXEC);
+        NativeFunction.libc("write", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG)
+                .checkErrno("writing BTF", file, bytes, (long) size.get(JAVA_INT, 0));
+        return "/proc/self/fd/" + file;
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.linux.bpf;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.weir.dataplane.abi.ObjectFiles;
+import io.weir.testing.Clang;
+import io.weir.testing.KernelTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+@KernelTest
+class KernelTypesTest {
+
+    private static final byte[] PROBE = Clang.object("""
+            #include <linux/bpf.h>
+            #include <bpf/bpf_core_read.h>
+            #include <bpf/bpf_helpers.h>
+            struct cpuinfo_x86 { int x86; };
+            enum bpf_func_id___future { BPF_FUNC_of_the_future };
+            SEC("tc") int probe(void *context) {
+                return bpf_core_type_exists(struct cpuinfo_x86) << 2 |
+                       bpf_core_enum_value_exists(enum bpf_func_id___future, BPF_FUNC_of_the_future) << 1 |
+                       bpf_core_enum_value_exists(enum bpf_func_id, BPF_FUNC_xdp_load_bytes);
+            }
+            """);
+
+    @Test
+    void programs_get_the_same_answers_from_the_small_file_as_from_the_kernel() {
+        int expected = System.getProperty("os.arch").equals("amd64") ? 0b101 : 0b001;
+
+        assertThat(KernelTypes.FILE).isPresent();
+        assertThat(probe(KernelTypes.FILE)).isEqualTo(expected);
+        assertThat(probe(Optional.empty())).isEqualTo(expected);
+    }
+
+    private static int probe(Optional<String> types) {
+        try (BpfObject object = BpfObject.open("probe", PROBE, 0, types)) {
+            object.load();
+            try (BpfProgram program = object.program("probe").loaded()) {
+                return program.run();
+            }
+        }
+    }
+
+    /** A relocation for another type would silently find nothing. Only weir_lost is loaded without the small file. */
+    @Test
+    void the_data_path_has_no_relocations_for_other_kernel_types() throws IOException {
+        assertThat(ObjectFiles.NAMES).doesNotContain("weir_lost");
+        StringBuilder sources = new StringBuilder();
+        try (Stream<Path> files = Files.walk(Path.of("bpf"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                sources.append(file.endsWith("weir_lost.bpf.c") ? "" : Files.readString(file));
+            }
+        }
+
+        assertThat(Pattern.compile("(?i)bpf_core_\\w+\\([^,)]*|preserve_\\w+")
+                        .matcher(sources)
+                        .results()
+                        .map(found -> found.group()))
+                .containsOnly(
+                        "bpf_core_type_exists(struct " + KernelTypes.X86_ONLY,
+                        "bpf_core_enum_value_exists(enum " + KernelTypes.HELPER_IDS);
+    }
+}
