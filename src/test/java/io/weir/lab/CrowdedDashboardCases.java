@@ -1,4 +1,4 @@
-package io.weir.admin.server;
+package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
