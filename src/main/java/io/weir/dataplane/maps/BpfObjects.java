@@ -245,7 +245,7 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     private <T> T load(String name, byte[] elf, Optional<String> wanted, Function<BpfObject, T> extract) {
-        try (BpfObject object = BpfObject.open(name, elf, 0, KernelTypes.FILE)) {
+        try (BpfObject object = BpfObject.open(name, elf, KernelTypes.FILE)) {
             for (Btf.MapDeclaration declared : Objects.requireNonNull(declarations.get(name))) {
                 ObjectMap map = object.map(declared.name());
                 BpfMap known = maps.get(declared.name());

@@ -27,7 +27,6 @@ public final class BpfObject implements AutoCloseable {
     private static final int BTF_PATH = 48;
     private static final int LOG_BUFFER = 56;
     private static final int LOG_SIZE = 64;
-    private static final int LOG_LEVEL = 72;
 
     /** The size of the verifier log buffer: the most that kernel 5.1 allows. Before 6.4, a longer log loses its end. */
     private static final int LOG_BYTES = (1 << 24) - 1;
@@ -47,7 +46,7 @@ public final class BpfObject implements AutoCloseable {
     private final MemorySegment log;
     private boolean open = true;
 
-    private BpfObject(Arena arena, String name, byte[] elf, int logLevel, Optional<String> kernelTypes) {
+    private BpfObject(Arena arena, String name, byte[] elf, Optional<String> kernelTypes) {
         this.arena = arena;
         this.name = name;
         this.log = Libc.allocate(LOG_BYTES, arena);
@@ -57,7 +56,6 @@ public final class BpfObject implements AutoCloseable {
         kernelTypes.ifPresent(path -> options.set(ADDRESS, BTF_PATH, arena.allocateFrom(path)));
         options.set(ADDRESS, LOG_BUFFER, log);
         options.set(JAVA_LONG, LOG_SIZE, LOG_BYTES);
-        options.set(JAVA_INT, LOG_LEVEL, logLevel);
         MemorySegment bytes = arena.allocate(elf.length, 8);
         MemorySegment.copy(elf, 0, bytes, java.lang.foreign.ValueLayout.JAVA_BYTE, 0, elf.length);
         this.object =
@@ -66,17 +64,14 @@ public final class BpfObject implements AutoCloseable {
 
     /** Opens a compiled object. {@code name} appears in messages and, truncated to 15 characters, in the kernel. */
     public static BpfObject open(String name, byte[] elf) {
-        return open(name, elf, 0, Optional.empty());
+        return open(name, elf, Optional.empty());
     }
 
-    /**
-     * @param logLevel the verifier's log level: 0 only failures, 1 always, 2 verbose, 4 adds statistics
-     * @param kernelTypes the BTF file for CO-RE relocations; by default, the kernel's BTF
-     */
-    public static BpfObject open(String name, byte[] elf, int logLevel, Optional<String> kernelTypes) {
+    /** @param kernelTypes the BTF file for CO-RE relocations; by default, the kernel's BTF */
+    public static BpfObject open(String name, byte[] elf, Optional<String> kernelTypes) {
         Arena arena = Arena.ofConfined();
         try {
-            return new BpfObject(arena, name, elf, logLevel, kernelTypes);
+            return new BpfObject(arena, name, elf, kernelTypes);
         } catch (RuntimeException failed) {
             arena.close();
             throw failed;
@@ -123,13 +118,9 @@ public final class BpfObject implements AutoCloseable {
         int result = LOAD.call(object);
         String output = libbpfLog.stop();
         if (result < 0) {
-            throw new KernelException("loading the BPF object " + name, result, output + "\n" + verifierLog());
+            String verifierLog = log.getString(0, StandardCharsets.ISO_8859_1);
+            throw new KernelException("loading the BPF object " + name, result, output + "\n" + verifierLog);
         }
-    }
-
-    /** The verifier's output for the last program. Empty at log level 0 if the program was accepted. */
-    public String verifierLog() {
-        return log.getString(0, StandardCharsets.ISO_8859_1);
     }
 
     /** Closes the object. Maps and programs that are pinned, attached or have another descriptor continue to exist. */

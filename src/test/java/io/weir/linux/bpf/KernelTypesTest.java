@@ -40,7 +40,7 @@ class KernelTypesTest {
     }
 
     private static int probe(Optional<String> types) {
-        try (BpfObject object = BpfObject.open("probe", PROBE, 0, types)) {
+        try (BpfObject object = BpfObject.open("probe", PROBE, types)) {
             object.load();
             try (BpfProgram program = object.program("probe").loaded()) {
                 return program.run();

@@ -56,9 +56,9 @@ class OptionLayoutTest {
                 "bpf_object_open_opts",
                 "OPTIONS_BYTES",
                 "OBJECT_NAME object_name",
+                "BTF_PATH btf_custom_path",
                 "LOG_BUFFER kernel_log_buf",
-                "LOG_SIZE kernel_log_size",
-                "LOG_LEVEL kernel_log_level");
+                "LOG_SIZE kernel_log_size");
         struct(
                 rows,
                 TestRun.class,
