@@ -76,7 +76,7 @@ public final class EventStreams implements AutoCloseable {
     /** Starts a thread that records recent events. The thread also discards the queues of stalled clients. */
     public void remember() {
         Sources sources = new Sources(Set.copyOf(EventView.REMEMBERED));
-        Thread.ofVirtual().name("weir-admin-events").start(() -> {
+        Thread.ofPlatform().daemon().name("weir-admin-events").start(() -> {
             try (sources) {
                 while (!closed) {
                     sources.next().stream()
