@@ -106,15 +106,12 @@ final class DemoNetwork {
                     new ProcessBuilder(command).redirectErrorStream(true).start();
             process.getOutputStream().close();
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            if (process.waitFor() != 0) {
+            if (process.onExit().join().exitValue() != 0) {
                 throw new DemoFailure("'" + line + "' failed: " + output.strip().replace('\n', ' '));
             }
             return output;
         } catch (IOException e) {
             throw new DemoFailure("cannot run '" + line + "': install the packages iproute2 and util-linux", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new DemoFailure("interrupted", e);
         }
     }
 }

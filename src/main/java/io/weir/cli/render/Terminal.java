@@ -67,11 +67,8 @@ public final class Terminal implements AutoCloseable {
                     .redirectError(Redirect.DISCARD)
                     .start();
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
-            return process.waitFor() == 0 ? Optional.of(output) : Optional.empty();
+            return process.onExit().join().exitValue() == 0 ? Optional.of(output) : Optional.empty();
         } catch (IOException absent) {
-            return Optional.empty();
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
             return Optional.empty();
         }
     }

@@ -13,7 +13,7 @@ public final class Abi {
     public static final int FAMILY_V6 = 6;
 
     /** The BTF of all shared structs, enums and maps. */
-    static final Btf TYPES = Btf.ofObject(ObjectFiles.read(ObjectFiles.SHIPPED, "weir_abi"));
+    static final Btf TYPES = Btf.ofObject(ObjectFiles.read("weir_abi"));
 
     private Abi() {}
 }

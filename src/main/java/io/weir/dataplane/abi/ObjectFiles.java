@@ -13,17 +13,15 @@ public record ObjectFiles(Map<String, byte[]> elf) {
 
     public static final List<String> NAMES = List.of("weir_xdp", "weir_tc", "weir_expire", "weir_order", "weir_hello");
 
-    public static final String SHIPPED = "/bpf";
-
     /** Reads this build's BPF objects from the class path. */
     public static ObjectFiles shipped() {
         Map<String, byte[]> elf = new LinkedHashMap<>();
-        NAMES.forEach(name -> elf.put(name, read(SHIPPED, name)));
+        NAMES.forEach(name -> elf.put(name, read(name)));
         return new ObjectFiles(elf);
     }
 
-    public static byte[] read(String folder, String name) {
-        String resource = folder + "/" + name + ".bpf.o";
+    public static byte[] read(String name) {
+        String resource = "/bpf/" + name + ".bpf.o";
         try (InputStream stream = ObjectFiles.class.getResourceAsStream(resource)) {
             if (stream == null) {
                 throw new DataplaneException(

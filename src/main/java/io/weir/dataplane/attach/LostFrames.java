@@ -30,7 +30,7 @@ public final class LostFrames implements AutoCloseable {
 
     public static LostFrames watch(Function<String, BpfMap> maps) {
         LostFrames lost = new LostFrames();
-        byte[] elf = ObjectFiles.read(ObjectFiles.SHIPPED, OBJECT);
+        byte[] elf = ObjectFiles.read(OBJECT);
         Btf types = Btf.ofObject(elf);
         AbiCheck.require(OBJECT, types);
         try (BpfObject object = BpfObject.open(OBJECT, elf)) {

@@ -116,13 +116,8 @@ final class NotifyFifo implements AutoCloseable {
                 .redirectErrorStream(true)
                 .start();
         String output = new String(process.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
-        try {
-            if (process.waitFor() != 0 && !Files.exists(fifo)) {
-                throw new IOException(output.strip());
-            }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", interrupted);
+        if (process.onExit().join().exitValue() != 0 && !Files.exists(fifo)) {
+            throw new IOException(output.strip());
         }
     }
 
