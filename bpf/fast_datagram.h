@@ -59,8 +59,8 @@ static __always_inline void entry_from_datagram(struct flow_entry *entry, const 
 }
 
 /*
- * Finds the bucket of a datagram's record. This comes before building the record, so that a prefetch can overlap that
- * work.
+ * Finds the bucket of a datagram's record. Call this before building the record, so that the bucket can be prefetched
+ * while the record is built.
  */
 static __always_inline void locate_datagram_record(struct flow_entry *entry, const struct packet *packet,
 						   const struct target *target, const struct settings *settings)

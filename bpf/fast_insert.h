@@ -25,8 +25,8 @@ static __always_inline struct flow_bucket *prefetch_home_bucket(const struct flo
 }
 
 /*
- * Lets the cache miss of insert_first() overlap the work before it. Full NAT prefetches later, together with the port
- * index, so that the CPU waits for both misses at once.
+ * Prefetches the bucket for insert_first(), to hide the cache miss. Full NAT prefetches the bucket later, together with
+ * the port index, so that the CPU waits for both misses at once.
  */
 static __always_inline void prefetch_for_insert(const struct flow_entry *entry, const struct service *service)
 {

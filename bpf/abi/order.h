@@ -85,7 +85,7 @@ struct flow_order {
 	__u32 index;   /* the target's index */
 	union {
 		__u32 acknowledgment;  /* the value of flow.acknowledgment */
-		__u32 sequence_offset; /* all commands: flow.sequence_offset of a TCP-spliced flow (scales != 0) */
+		__u32 sequence_offset; /* flow.sequence_offset if SYN-proxied (scales != 0); used by all commands */
 	};
 	__u32 first_sequence; /* for a half-open flow: the sequence number of the client's first byte, see mode/proxy_protocol.h */
 	struct tunnel tunnel; /* the value of flow.tunnel; used by all commands */

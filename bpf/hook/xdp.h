@@ -99,7 +99,7 @@ static __always_inline bool hook_make_room(hook_context *context, struct tunnel 
 	return !bpf_xdp_adjust_head(context, -(int)tunnel_overhead(tunnel));
 }
 
-/* XDP handles neither options nor fragments, so only the two plain headers differ in length. */
+/* XDP handles neither IP options nor fragments, so the length changes only by the IPv6/IPv4 header size difference. */
 static __always_inline bool hook_replace_ip_header(hook_context *context, const struct packet *packet,
 						   __u32 extension_bytes)
 {

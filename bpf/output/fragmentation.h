@@ -18,7 +18,7 @@
 #define ADJUST_ROOM_MAX 0xfff /* the most bytes that bpf_skb_adjust_room() adds in one call */
 #define SPLIT_MARK 0x66726167 /* replaces SENT_MARK_0 in a packet that is being split */
 
-/* Indices in skb->cb. The first two words hold the mark. */
+/* Indices in skb->cb. cb[0] and cb[1] hold SPLIT_MARK and SENT_MARK_1. */
 enum splitting {
 	SPLIT_SIZE = 2, /* the payload bytes of each fragment but the last */
 	SPLIT_DONE = 3, /* the payload bytes in earlier fragments */

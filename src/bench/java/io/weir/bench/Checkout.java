@@ -21,7 +21,7 @@ record Checkout(Path root, String name) {
         if (!Files.isRegularFile(root.resolve("weir")) || !Files.isExecutable(root.resolve("weir"))) {
             throw new Options.Usage(directory + " is not a checkout of Weir");
         }
-        // Without this test, git would name the commit of a repository further up.
+        // Without this check, git would report the commit of a repository in a parent directory.
         if (!Files.exists(root.resolve(".git"))) {
             return new Checkout(root, "the other");
         }

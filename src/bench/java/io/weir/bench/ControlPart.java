@@ -15,8 +15,8 @@ import java.util.OptionalInt;
 import java.util.function.Consumer;
 
 /**
- * Runs a {@link ControlBenchmark} with this tree's program, in turns with the program of another checkout if there is
- * one. The same code measures both, so the figures are comparable even if the other tree lacks this benchmark.
+ * Runs a {@link ControlBenchmark} with this tree's program, alternating with the program of another checkout if there
+ * is one. The same code measures both, so the figures are comparable even if the other tree lacks this benchmark.
  *
  * @param onlySize a size to measure in place of the benchmark's own sizes
  */
@@ -27,7 +27,7 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     private static final String WEIR = ControlBenchmark.WEIR;
 
-    /** Ten times the size may take this many times as long. */
+    /** The largest factor by which a time may grow when the size grows tenfold. */
     private static final double MOST_GROWTH = 12;
 
     private static final int LONGEST_NOTE = 300;
@@ -55,7 +55,7 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // The rows of each size, by ten times that size.
+        // Rows are stored under ten times their size, so tenths.get(size) returns the rows for a tenth of that size.
         Map<Integer, List<Row>> tenths = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);

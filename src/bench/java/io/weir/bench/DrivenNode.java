@@ -47,7 +47,7 @@ final class DrivenNode implements AutoCloseable {
         this(checkout, mode, false, driver, slot);
     }
 
-    /** @param sendsHeader whether the node sends a PROXY header of version 2. It then serves only TCP */
+    /** @param sendsHeader whether the node sends a PROXY v2 header; such a node serves only TCP */
     DrivenNode(Checkout checkout, Mode mode, boolean sendsHeader, Driver driver, int slot) throws Exception {
         this.mode = mode;
         this.sendsHeader = sendsHeader;

@@ -17,7 +17,7 @@ final class Handshakes implements Part {
     private static final int PACKETS = 3;
     private static final int SINGLE_FLOWS = 200;
 
-    /** Many short turns share more of the machine's noise than a few long ones. */
+    /** With many short rounds, the machine's noise affects all nodes more equally than with a few long ones. */
     private static final int ROUNDS_FACTOR = 3;
 
     /** Measures one turn on a node, in nanoseconds per handshake. */
@@ -92,7 +92,7 @@ final class Handshakes implements Part {
         nodes.keySet().forEach(column -> values.put(column, new Samples(new double[rounds])));
         List<String> columns = List.copyOf(values.keySet());
         for (int round = 0; round < rounds; round++) {
-            // Alternate the order, because a later node of a round finds other data in the caches.
+            // Alternate the order, because a node's position in the round affects what the CPU caches hold.
             for (String column : round % 2 == 0 ? columns : columns.reversed()) {
                 values.get(column).values()[round] = turn.on(nodes.get(column), round);
             }

@@ -13,7 +13,7 @@ import java.util.function.IntConsumer;
 
 /**
  * The changes of {@link LargeConfig#large} that are measured, and a program that makes them through the Java API. The
- * program also runs with the libraries of earlier releases, so this class may use only the API for programs.
+ * program also runs with the libraries of earlier releases, so this class may use only the public Java API.
  */
 final class JavaChanges {
 
@@ -41,7 +41,7 @@ final class JavaChanges {
             .getFirst();
 
     /**
-     * Makes changes of all kinds in turns, and prints the duration of each in one line.
+     * Cycles through the kinds of change, and prints the durations of all changes on one line.
      *
      * @param arguments the pin path, the number of proxies, and the number of changes of each kind
      */

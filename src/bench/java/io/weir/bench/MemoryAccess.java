@@ -13,7 +13,7 @@ import java.lang.management.ThreadMXBean;
 
 /**
  * The time of one read from main memory whose address depends on the previous read. This is the machine's limit for a
- * lookup in a large table. Goals that have neither a peer nor a release to compare with are multiples of it.
+ * lookup in a large table. Goals that have no competitor or release to compare with are multiples of this time.
  *
  * @param hugePages false if the kernel gave no huge pages. The time then includes page walks, which in a virtual machine
  *     can double it, and the goals are too easy
@@ -36,7 +36,7 @@ record MemoryAccess(double nanos, boolean hugePages) {
     private static final int READS = 100_000;
     private static final int ROUNDS = 9;
 
-    /** Measures the access. Call this right after the figure that it is for, because a shared machine changes its speed. */
+    /** Call this right after measuring the figure to compare with, because the speed of a shared machine varies. */
     static MemoryAccess measure() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment memory = arena.allocate((long) LINES * LINE_BYTES, HUGE_PAGE_BYTES);

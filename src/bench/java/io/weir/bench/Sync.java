@@ -208,7 +208,7 @@ final class Sync implements Part {
                         "lag at " + perSecond + " connections/s, median", "ms", NODE, millis(status.lagMedian())));
                 Row row =
                         Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", NODE, millis(status.lag99()));
-                // At the low rate, the lag is the polling intervals and not the work.
+                // At the low rate, the lag comes from the polling intervals, not from CPU time.
                 rows.accept(row.with(
                         perSecond == 50
                                 ? Goal.atMost(NODE, row.median(NODE), 10)

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ViewReader {
 
-    /** Converts a JSON value. It is chosen once per type, because reflection for each value would be slow. */
+    /** Converts a JSON value. A reader is chosen once per type, because reflection for each value would be slow. */
     private interface Reader {
         @Nullable
         Object read(JsonNode json);

@@ -169,7 +169,7 @@ public record Snapshot(
         return true;
     }
 
-    /** The targets whose index is the same in a later snapshot. Counters that were read in between belong to them. */
+    /** The targets with the same index in both snapshots. Counters read between the snapshots are valid for these. */
     public Map<Integer, Endpoint> targetsStillIn(Snapshot later) {
         Map<Integer, Endpoint> kept = HashMap.newHashMap(targets.size());
         targets.forEach(kept::put);

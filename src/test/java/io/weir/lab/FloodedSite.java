@@ -29,7 +29,7 @@ final class FloodedSite {
     private static final int NEWCOMERS = 32;
 
     /**
-     * How many busy connections may wait for an answer at once. With more, the servers' virtual threads never become idle,
+     * How many busy connections may wait for an answer at once. With more, the servers' virtual threads are never idle,
      * and the JVM can then leave the thread of a new connection waiting until the client times out.
      */
     private static final int OPEN_QUESTIONS = 16;

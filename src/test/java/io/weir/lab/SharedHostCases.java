@@ -36,8 +36,7 @@ abstract class SharedHostCases {
 
     /** The first node finds another XDP program on its interface. On a veth, the mode AUTO uses the TC hook. */
     @Test
-    void two_nodes_on_one_host_serve_and_detach_without_disturbing_each_other_an_xdp_program_or_another_namespace()
-            throws Exception {
+    void two_nodes_on_one_host_run_independently_and_leave_other_xdp_programs_and_namespaces_alone() throws Exception {
         try (Site elsewhere = Site.twoArm(1, Frames.WHOLE)) {
             Host balancer = elsewhere.balancer();
             Host other = elsewhere.lab().host("other");

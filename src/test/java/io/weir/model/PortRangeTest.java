@@ -48,7 +48,7 @@ class PortRangeTest {
     }
 
     @Test
-    void the_keyword_any_stands_for_the_port_of_a_target_that_has_no_port() {
+    void a_target_without_a_port_is_written_with_the_keyword_any() {
         for (String text : List.of("10.0.0.1:any", "[2001:db8::1]:any", "[fe80::1%eth0]:any", "10.0.0.1:80")) {
             assertThat(Endpoint.parseTarget(text)).hasToString(text);
         }

@@ -171,7 +171,7 @@ public final class Story {
     public Step at(Hook where, Side side, byte[] frame, int segment) {
         finish();
         DataPath.Outcome outcome = path.run(where, side, frame, segment);
-        if (binds) { // SYN cookies vary with time, so a TCP checksum can be zero, which has two encodings
+        if (binds) { // a time-based SYN cookie can make the TCP checksum zero, so normalize 0xffff to 0x0000
             byte[] usual = Transport.Tcp.withUsualZero(outcome.frame());
             outcome = new DataPath.Outcome(outcome.verdict(), usual, outcome.changed());
         }

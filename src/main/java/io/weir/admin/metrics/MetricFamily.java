@@ -17,7 +17,7 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
 
         record Value(List<String> labelValues, double value) implements Sample {}
 
-        /** The distribution is read when it is written, because the buckets of all targets would take megabytes. */
+        /** The distribution is fetched only for output, because the buckets of all targets would take megabytes. */
         record Times(List<String> labelValues, Supplier<Distribution> distribution) implements Sample {}
     }
 

@@ -29,7 +29,7 @@ final class MonotonicCounts<K, S> {
         this.numbers = numbers;
     }
 
-    /** The counts of one key. It is changed in place, so that a scrape leaves little garbage in the old generation. */
+    /** The counts of one key. They are updated in place, so a scrape leaves little garbage in the old generation. */
     private static final class Account<S> {
 
         /** The accumulated counts from data path slots that were removed or reset. */

@@ -135,7 +135,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Notices that wait for earlier route changes to be sent, so that a weight change arrives after its cause. */
+        /** The notices held back until earlier route changes are sent, so that a weight change follows its cause. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(Set<String> kinds) {

@@ -37,7 +37,7 @@ public final class EdnReader {
 
     private final Scanner scanner = Scanners.newScanner();
 
-    /** The name of each keyword so far. A large file repeats a few keywords, which then share their string. */
+    /** Caches the name of each keyword, so that all occurrences of a keyword in a large file share one string. */
     private final Map<Keyword, String> names = new HashMap<>();
 
     private EdnReader(String text, int maxValues) {

@@ -66,7 +66,7 @@ public final class SyntaxHints {
 
     static Optional<String> leadingZero(String word) {
         if (!word.startsWith("0") && !word.startsWith("+0") && !word.startsWith("-0")) {
-            return Optional.empty(); // every number of a file comes here, and the pattern is slow
+            return Optional.empty(); // skip the slow regex, because this runs for every number in a file
         }
         Matcher zero = LEADING_ZERO.matcher(word);
         return zero.matches()

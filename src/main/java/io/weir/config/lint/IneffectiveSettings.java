@@ -290,7 +290,7 @@ public final class IneffectiveSettings {
             proxy.option(ProxyOption.HEALTH_CHECK)
                     .ifPresent(check -> warnOfHttpOnlyKeys(Paths.key(path, "health-check"), check.type()));
             if (proxy.targets().allMatch(target -> target.healthCheck().isEmpty())) {
-                return; // finding each target in the file would be slow
+                return; // no target has its own check, so skip the slow search for each target in the file
             }
             checks(Paths.key(path, "default-target"), proxy, proxy.defaultGroup());
             for (int j = 0; j < proxy.sourceRoutes().size(); j++) {

@@ -151,7 +151,7 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static <E extends Enum<E>> Kind<E> oneOf(Class<E> type) {
-        // Each proxy creates a dozen of these, and most have nothing to read. So the keywords are listed on demand.
+        // List the keywords lazily: each proxy creates a dozen of these kinds, and most never read a value.
         Supplier<List<String>> words =
                 () -> Stream.of(type.getEnumConstants()).map(Keyword::nameOf).toList();
         return of(

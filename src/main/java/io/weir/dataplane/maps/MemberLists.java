@@ -26,7 +26,7 @@ final class MemberLists implements AutoCloseable {
 
     private final MappedArray members;
 
-    /** The number of slots of each target index in the table that is being written; otherwise all zero. */
+    /** The number of slots for each target index in the table being written. All zero between writes. */
     private final int[] counts = new int[1 << Short.SIZE];
 
     MemberLists(MappedArray members) {

@@ -38,7 +38,7 @@ public final class ImageDiff {
     private final Image image;
     private final List<Write> writes = new ArrayList<>();
 
-    /** Each key's text is built only once, because a sort of ten thousand routes would need it far more often. */
+    /** Caches each key's text, which a sort of ten thousand routes would otherwise rebuild for every comparison. */
     private final Map<Object, String> texts = new IdentityHashMap<>();
 
     private final Comparator<Object> byText = Comparator.comparing(key -> texts.computeIfAbsent(key, Object::toString));

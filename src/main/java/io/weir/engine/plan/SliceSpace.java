@@ -22,7 +22,7 @@ final class SliceSpace {
     private final BitSet taken = new BitSet();
     private int used;
 
-    /** Where the last search for each size ended. No gap before that offset is large enough, until one is released. */
+    /** Where the last search for each size ended. Until a slice is released, no earlier gap is large enough. */
     private final Map<Integer, Integer> searched = new HashMap<>();
 
     SliceSpace copy() {

@@ -32,8 +32,8 @@ record WeightInputs(
     }
 
     /**
-     * Whether the hash that selects a target covers only the client's address. A proxy with a persistence table needs
-     * this too: until the table has an entry, only the hash keeps a client's parallel connections on one target.
+     * Whether the hash that selects a target covers only the client's address. Even a proxy with a persistence table
+     * needs such a hash, to keep a client's parallel connections on one target until the table has an entry.
      *
      * @param isPersistent whether the target group sets {@code :session-persistence}
      */

@@ -24,7 +24,7 @@ public final class NetlinkSocket implements AutoCloseable {
     private static final int NETLINK_GENERIC = 16;
     private static final int ANSWER_BYTES = 65_536;
 
-    /** The limit for a reply about one object (NLMSG_GOODSIZE). Clearing a larger buffer would dominate a route lookup. */
+    /** The largest reply about one object (NLMSG_GOODSIZE). Clearing a larger buffer would slow route lookups. */
     private static final int OBJECT_BYTES = 8_192;
 
     static final NativeFunction RECEIVE =

@@ -83,7 +83,7 @@ final class TargetChecks implements AutoCloseable {
     synchronized void update(Snapshot snapshot, Settings settings, Set<ProxyTarget> remembered) {
         // Most updates follow a change of health, which needs no new checks.
         Map<ProxyTarget, Probe> probes = hasSameChecks(snapshot) ? configured : probes(snapshot.proxies(), settings);
-        probes = probes.equals(configured) ? configured : probes; // the comparisons below then cost nothing
+        probes = probes.equals(configured) ? configured : probes; // the same instance makes equals() below fast
         Set<ProxyTarget> absent = new HashSet<>(remembered);
         if (!absent.isEmpty() && !settings.control().health().enabled()) {
             Set<String> checked =

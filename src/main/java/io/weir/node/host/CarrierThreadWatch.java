@@ -55,9 +55,8 @@ public final class CarrierThreadWatch {
             return;
         }
         carriers.setParallelism(Math.min(4 * busy, MAX_CARRIERS));
-        // The JDK starts a carrier only when a task enters an empty queue or fills one. The thread from check() is
-        // still
-        // queued, so submit empty tasks to fill the queue until another carrier runs.
+        // The JDK starts a carrier only when a task enters an empty queue or fills one. The thread from check()
+        // is still queued, so submit empty tasks to fill the queue until another carrier runs.
         for (int i = 0;
                 i < MAX_WAKEUPS && carriers.getPoolSize() == size && carriers.getMountedVirtualThreadCount() == busy;
                 i++) {

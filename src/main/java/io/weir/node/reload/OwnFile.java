@@ -51,7 +51,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     public Wanted apply(Wanted read) {
         Desired file = read.desired();
         if (!file.settings().revisions()) {
-            return read; // the file disables revisions, which needs a restart, so the caller will refuse it
+            return read; // disabling revisions needs a restart, so the caller will refuse this reload
         }
         ListUpdate lists = revisions.readLists();
         Desired whole = revisions.completed(file, lists);

@@ -166,8 +166,8 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        // Write the health file last. After an upgrade, it may hold the only copy of the drains that InheritedWeights
-        // inferred from the old maps, until the write above has stored them.
+        // After an upgrade, the old health file may hold the only copy of the drains that InheritedWeights inferred
+        // from the old maps. So overwrite that file only after decisions.write() has stored those drains.
         observations.write(StoredState.observations(state));
     }
 

@@ -19,7 +19,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void a_released_gap_is_found_although_an_earlier_search_has_passed_it() {
+    void a_released_gap_is_found_even_if_an_earlier_search_ended_beyond_it() {
         space.take(new Slice(0, 20));
         assertThat(space.find(5)).hasValue(20);
 

@@ -31,7 +31,7 @@ class KernelTypesTest {
             """);
 
     @Test
-    void programs_get_the_same_answers_from_the_small_file_as_from_the_kernel() {
+    void relocations_give_the_same_results_with_the_reduced_btf_as_with_the_kernel_btf() {
         int expected = System.getProperty("os.arch").equals("amd64") ? 0b101 : 0b001;
 
         assertThat(KernelTypes.FILE).isPresent();
@@ -48,7 +48,7 @@ class KernelTypesTest {
         }
     }
 
-    /** A relocation for another type would silently find nothing. Only weir_lost is loaded without the small file. */
+    /** A relocation for a type not in KernelTypes.FILE would silently fail. Only weir_lost loads without that file. */
     @Test
     void the_data_path_has_no_relocations_for_other_kernel_types() throws IOException {
         assertThat(ObjectFiles.NAMES).doesNotContain("weir_lost");

@@ -104,8 +104,8 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
             MemorySegment out = arena.allocate(Math.max(1, room));
-            // The kernel returns no output context for LIVE_FRAMES runs or SEC("syscall") programs. Both have room ==
-            // 0.
+            // The kernel returns no output context for LIVE_FRAMES runs or SEC("syscall") programs.
+            // These runs have no buffer for an output packet, so room is 0.
             boolean contextOut = context.length > 0 && room > 0;
             MemorySegment contextResult = arena.allocate(Math.max(1, context.length), 8);
             options.set(JAVA_LONG, 0, OPTIONS_BYTES);
