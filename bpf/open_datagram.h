@@ -14,13 +14,13 @@
 
 /*
  * Whether a stored record translates packets as a new record would. The two can differ after a reload, or after a
- * change of the host's address.
+ * change of the host's address. The source is compared by its address, because it has two encodings; see is_own_vip().
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
 	return stored->target == fresh->target && stored->mode == fresh->mode &&
 	       flow_proxy(stored) == flow_proxy(fresh) &&
-	       (!(fresh->mode & MODE_HOST_SOURCE) || stored->source == fresh->source);
+	       (!(fresh->mode & MODE_HOST_SOURCE) || source_word(stored) == source_word(fresh));
 }
 
 /*

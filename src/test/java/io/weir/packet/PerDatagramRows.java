@@ -32,6 +32,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -454,6 +455,29 @@ final class PerDatagramRows {
                         })
                         .in(Family.V4)
                         .counting(Reason.FRAGMENTED, Reason.SOURCE_LIMITED),
+                row(Mode.FULL_NAT, "a socket keeps its source port if the VIP is the host's source address", socket -> {
+                    Story story = socket.story();
+                    IpAddress host = Modes.HOST.address(story.family());
+                    story.node(setup -> setup.with(new Setup.Listener(
+                            Optional.of(host),
+                            Side.CLIENTS,
+                            VIP.port(),
+                            Setup.both(),
+                            Setup.PROXY,
+                            Setup.GROUP,
+                            false,
+                            true)));
+                    story.forwardBy(Mode.FULL_NAT.modes.withPorts(1000));
+                    socket.uses(TURNS, NARROW_TARGET); // the VIP is not in this target's network
+                    Packet datagram = socket.datagram().toward(host, VIP.port());
+                    byte[] first = story.path()
+                            .pass(story.hook(), Side.CLIENTS, datagram.frame(), 0)
+                            .frame();
+                    for (int i = 0; i < 4; i++) {
+                        story.client(datagram).sentTo(NARROW_TARGET, datagram, first);
+                        story.later(0.2); // at XDP, the fast path and the pipeline then take turns
+                    }
+                }),
                 row(Mode.FULL_NAT, "targets of the other family rotate, and their answers return", socket -> {
                     socket.story().pool(TURNS);
                     Crossing first = Crossing.start(socket.story(), Crossing.MODES, TARGET, OTHER_TARGET);
