@@ -14,6 +14,16 @@
 /* How often a socket's datagrams to one target take the slow path, which renews their record and ends an old flow. */
 #define RENEWALS_A_SECOND 4
 
+/* Packs the fields that is_up_to_date() compares into one word. Separate copies would exceed the stack limit. */
+static __always_inline __u64 record_summary(const struct flow *flow)
+{
+	__u64 summary = (__u64)flow_proxy(flow) << 32 | (__u32)flow->target << 16 | flow->mode << 8 |
+			(flow->mode & MODE_HOST_SOURCE ? flow->source : 0);
+
+	barrier_var(summary);
+	return summary;
+}
+
 /*
  * Copies the existing record of a datagram to the entry, which holds a new record for the same datagram. Returns false
  * if the datagram needs the slow path.
@@ -23,17 +33,13 @@ __noinline bool read_datagram_record(struct flow_entry *entry)
 	const struct flow_bucket *bucket = entry ? bucket_find(entry->home.bucket) : NULL;
 	const struct settings *settings = settings_find();
 	const __u64 ways = bucket ? tagged_ways(bucket, entry->home.tag) : 0;
-	__u8 mode, source;
-	__u32 target;
+	__u64 fresh;
 
 	if (!ways || !settings)
 		return false;
-	target = entry->flow.target;
-	mode = entry->flow.mode;
-	source = entry->flow.source;
+	fresh = record_summary(&entry->flow);
 	entry->id = flow_id(entry->home.bucket, first_way(ways));
-	return record_copy(entry, DIRECTION_FORWARD, PER_DATAGRAM, false) && entry->flow.target == target &&
-	       entry->flow.mode == mode && (!(mode & MODE_HOST_SOURCE) || entry->flow.source == source) &&
+	return record_copy(entry, DIRECTION_FORWARD, PER_DATAGRAM, false) && record_summary(&entry->flow) == fresh &&
 	       elapsed(entry->flow.seen, jiffies()) < settings->hz / RENEWALS_A_SECOND;
 }
 

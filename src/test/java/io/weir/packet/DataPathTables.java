@@ -135,6 +135,17 @@ public final class DataPathTables implements AutoCloseable {
         return count[0];
     }
 
+    /** The proxy IDs of the records in the given state. Packets are counted for their record's proxy. */
+    List<Integer> proxies(Tables.State state) {
+        List<Integer> proxies = new ArrayList<>();
+        records(record -> {
+            if (record.number(FlowAbi.Flow.STATE) == state.ordinal()) {
+                proxies.add(FlowRecords.proxy(record.flow()));
+            }
+        });
+        return proxies;
+    }
+
     /** One flow record. Its memory segments point into a copy of the flow table's bucket. */
     private record Stored(int place, MemorySegment flow, MemorySegment addresses) {
 

@@ -259,6 +259,20 @@ final class PerDatagramRows {
                             socket.isAnsweredBy(TARGET);
                         })
                         .counting(Reason.NOT_SERVICE),
+                row(mode, "after another proxy has taken over the listener, datagrams belong to that proxy", socket -> {
+                    Story story = socket.story();
+                    socket.uses(TURNS, TARGET);
+                    socket.reaches(TARGET);
+                    story.node(setup -> setup.withListeners(
+                            List.of(Setup.vip(VIP, story.family(), Setup.OTHER_PROXY, Setup.GROUP))));
+                    story.forwardBy(mode.modes.withPorts(1000));
+                    // Another socket's datagram caches the next hop, which the fast path needs.
+                    assertThat(socket.sends(PoolRows.from(story, 1, socket.datagram())))
+                            .isEqualTo(TARGET);
+                    assertThat(socket.sends(socket.datagram())).isEqualTo(TARGET);
+                    assertThat(story.path().tables().proxies(State.PER_DATAGRAM))
+                            .containsExactly(Setup.OTHER_PROXY, Setup.OTHER_PROXY);
+                }),
                 row(mode, "a fragmented answer returns", socket -> {
                     socket.uses(TURNS, TARGET, OTHER_TARGET);
                     socket.reaches(TARGET, OTHER_TARGET);
