@@ -50,7 +50,7 @@ public final class Fabric implements AutoCloseable {
     private final Wires wires = new Wires();
     private final Map<Integer, Membership> nodes = new LinkedHashMap<>();
 
-    /** The second address that {@link #layVip} gave to a node. Every node uses it as an additional seed address. */
+    /** A node's second address, if {@link #layVip} has added one. All nodes also contact it to join the cluster. */
     private Optional<Seed> vip = Optional.empty();
 
     public Fabric(int size) throws IOException {

@@ -14,7 +14,7 @@ class IsolationAlarmTest {
     private final IsolationAlarm alarm = new IsolationAlarm(Duration.ofNanos(100), START);
 
     @Test
-    void the_alarm_is_raised_once_after_the_delay_and_cleared_when_a_peer_is_found() {
+    void the_isolation_alarm_is_raised_once_after_a_delay_and_cleared_when_a_peer_is_found() {
         assertThat(alarm.update(true, START + 99)).isEqualTo(Change.NONE);
         assertThat(alarm.isRaised()).isFalse();
         assertThat(alarm.update(true, START + 100)).isEqualTo(Change.ALONE);
@@ -26,7 +26,7 @@ class IsolationAlarmTest {
     }
 
     @Test
-    void the_alarm_is_raised_again_after_the_same_delay_when_all_peers_are_lost() {
+    void the_isolation_alarm_is_raised_again_after_a_delay_when_all_peers_are_lost() {
         alarm.update(true, START + 100);
         alarm.update(false, START + 500);
         assertThat(alarm.update(true, START + 600)).isEqualTo(Change.NONE);

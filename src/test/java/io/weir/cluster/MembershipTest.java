@@ -100,7 +100,7 @@ class MembershipTest {
     }
 
     @Test
-    void a_frame_is_not_delivered_to_another_node_that_answers_at_the_recipients_address() throws IOException {
+    void a_frame_is_not_delivered_if_the_wrong_node_answers_at_the_recipients_address() throws IOException {
         try (Fabric fabric = new Fabric(3)) {
             Set<String> heard = ConcurrentHashMap.newKeySet();
             for (int i = 1; i <= 3; i++) {

@@ -60,7 +60,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void a_seed_removed_by_forget_is_still_contacted_but_no_longer_reported_as_missing() {
+    void a_forgotten_seed_address_is_still_contacted_but_no_longer_reported_as_missing() {
         missing.met(address(9));
 
         missing.forget(Set.of(address(3), address(9))::contains);

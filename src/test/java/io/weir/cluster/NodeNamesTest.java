@@ -39,7 +39,7 @@ class NodeNamesTest {
     }
 
     @Test
-    void the_id_is_appended_only_while_another_listed_node_has_the_same_name() {
+    void a_node_name_is_displayed_with_the_node_id_only_if_two_nodes_have_that_name() {
         meet(ONE, "left");
         meet(TWO, "right");
         assertThat(names.of(ONE, List.of(ONE, TWO))).isEqualTo("left");

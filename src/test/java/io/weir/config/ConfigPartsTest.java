@@ -46,7 +46,7 @@ final class ConfigPartsTest {
     }
 
     @Test
-    void error_paths_are_relative_to_the_parsed_part() {
+    void an_error_in_a_configuration_fragment_has_a_path_relative_to_that_fragment() {
         Proxy proxy =
                 ConfigParts.proxy(Map.of("name", "web", "listen", LISTEN, "default-target", TARGET), Settings.DEFAULT);
         assertThat(proxy.defaultGroup()).isEqualTo(ConfigParts.group(TARGET, Settings.DEFAULT, proxy));

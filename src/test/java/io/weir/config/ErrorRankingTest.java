@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ErrorRankingTest {
 
     @Test
-    void an_unknown_key_is_the_main_problem_even_if_another_error_is_listed_first() {
+    void an_unknown_key_is_reported_as_the_main_problem_even_if_another_error_is_listed_first() {
         String text = """
                 {:proxies [{:name "web" :default-target "10.0.0.1:80"
                             :lisen {:port 80}}]}""";
@@ -24,7 +24,7 @@ class ErrorRankingTest {
     }
 
     @Test
-    void the_text_of_a_message_does_not_affect_its_rank() {
+    void the_wording_of_an_error_message_does_not_affect_the_order_of_errors() {
         ConfigException invalid = new ConfigException(
                 "", List.of(new ConfigError("", 0, "first"), new ConfigError("", 0, "unknown key :quoted")));
 

@@ -34,7 +34,7 @@ class SniRoutesInFileTest {
     }
 
     @Test
-    void the_quic_note_appears_only_if_the_proxy_accepts_udp() {
+    void a_proxy_with_sni_routes_gets_a_note_about_quic_only_if_it_accepts_udp() {
         assertThat(file.notes()).anyMatch(note -> note.contains("QUIC"));
         assertThat(ConfigFile.read(FILE.replace(":listen {", ":listen {:protocols [:tcp] "), "tls.edn")
                         .notes())

@@ -13,7 +13,7 @@ import io.weir.testing.LabTest;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Tests what restarting and detaching the data path do to its hooks and to the host. */
+/** Tests how a restart or a detach of the data path affects its XDP and TC hooks and the host's settings. */
 @LabTest
 class AttachmentLifecycleTest extends KernelDataplaneFixture {
 
@@ -87,7 +87,7 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void the_veth_pair_that_delays_fragments_is_maintained_until_detach() throws Exception {
+    void the_veth_pair_for_delaying_fragments_is_reused_or_recreated_until_detach_removes_it() throws Exception {
         String links = "ip -br link | grep -o 'weir-[0-9a-f]*-[01]@' | sort";
         String made = inside(() -> {
             open(settings).close();

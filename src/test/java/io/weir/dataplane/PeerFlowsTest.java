@@ -105,7 +105,7 @@ class PeerFlowsTest {
     }
 
     @Test
-    void splice_offsets_of_a_replicated_flow_survive_restart_failover_and_resize() {
+    void tcp_sequence_offsets_of_a_replicated_flow_survive_restart_failover_and_resize() {
         Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(0xfedcba98, 0xc8));
         try (KernelDataplane first = open(100)) {
             ShadowTable shadows = first.shadows(() -> PROXIES);
@@ -184,7 +184,7 @@ class PeerFlowsTest {
             ShadowTable shadows = dataplane.shadows(() -> PROXIES);
             assertThat(dataplane.flowsOn(1)).isZero();
             shadows.put(PEER, List.of(flow(0), flow(2)));
-            assertThat(dataplane.flowsOn(2)).isPositive(); // counts as in use until the first flow table scan
+            assertThat(dataplane.flowsOn(2)).isPositive(); // every target counts as in use until the first table scan
             Await.until("the other target is known to have none", () -> dataplane.flowsOn(2) == 0);
             assertThat(dataplane.flowsOn(1)).isPositive();
             dataplane.apply(new Write.PutTarget(3, Endpoint.of("10.0.0.3", 8080)));

@@ -201,7 +201,7 @@ class TakeoverTest {
                     source.read(events::add, 100);
                 }
                 if (change == Change.ABI) {
-                    conversations.remove(4); // this flow ended while the old maps were in use, so its event went there
+                    conversations.remove(4); // its end event went to the old maps, which are not read here
                 }
                 assertThat(events)
                         .filteredOn(event -> event.what() instanceof RawEvent.End)
@@ -372,12 +372,13 @@ class TakeoverTest {
     }
 
     /**
-     * Runs a migration, and simulates a crash one step later than the previous call did. {@code earlier} collects the
-     * steps after which the calls crashed. Returns false if the migration finished without a crash.
+     * Runs a migration and simulates a crash. Each call crashes one step later than the previous call, and appends that
+     * step to {@code earlier}. Returns false if the migration finished without a crash.
      */
     private boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
         int wanted = earlier.size();
-        // A process that crashes before step REPLACED attaches no program. If it did, the stubs would break forwarding.
+        // Stub programs load faster but do not forward. They are safe if the crash comes before step REPLACED, because
+        // no program has been attached by then.
         ObjectFiles files = wanted < Step.REPLACED.ordinal() ? StubPrograms.files() : ObjectFiles.shipped();
         List<Step> steps = new ArrayList<>();
         try {

@@ -95,7 +95,7 @@ class TrafficTest {
 
     private void assertFirstConnectionIsTrackedUntilItCloses(ServerSocket server, String vip, String target)
             throws Exception {
-        long deleted = dataplane.counters().expiry().flows(); // the records of deleted flows stay in the table
+        long deleted = dataplane.counters().expiry().flows(); // flows deleted by earlier tests still have records
         try (FlowStream stream = new FlowStream(dataplane.events(), names(target), event -> {}, Optional.empty())) {
             try (TrafficLab.Conversation conversation = lab.new Conversation(server, vip)) {
                 conversation.exchange(42);

@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds command lines for the test client and server. They simulate separate hosts, which other processes could not
- * delay, so they run at a raised priority. Only keepalived has a higher priority. Each runs in its own JVM, because a
- * JVM pause stops all threads.
+ * Builds command lines for the test client and server. Both simulate separate hosts, so they run at a raised priority
+ * to keep other processes from delaying them. Only keepalived has a higher priority. Client and server each get their
+ * own JVM, because a JVM pause stops all threads.
  */
 final class Ahead {
 

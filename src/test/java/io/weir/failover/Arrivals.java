@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 
 /**
  * Records the time at which the VIP is added to a host, as the host's kernel reports it. A process with real-time
- * priority takes the timestamp. It uses the same clock as the failover test does for the faults that it injects.
+ * priority takes the timestamp. The failover test timestamps its injected faults with the same clock.
  */
 final class Arrivals implements AutoCloseable {
 

@@ -15,7 +15,7 @@ public interface Balancer extends AutoCloseable {
      */
     void awaitPeers(int alive);
 
-    /** Simulates a power failure for the state that survives the deletion of the host's network namespace. */
+    /** Removes the state that a power failure would erase but that deleting the network namespace leaves behind. */
     default void loseKernelState() {}
 
     /** The ids of the load balancer's processes. */

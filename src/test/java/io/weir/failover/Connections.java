@@ -180,7 +180,7 @@ public final class Connections {
         await("the connections are established", TIMEOUT, () -> {
             return vacant.isEmpty() && held.stream().allMatch(Talk::isSettled);
         });
-        // A measurement counts only the connections that are open when it begins, so it would not notice these.
+        // Report failed connections now, because a measurement counts only those that are open when it begins.
         Map<String, Long> failures = order(() -> held.stream()
                 .flatMap(talk -> talk.failure().stream())
                 .collect(Collectors.groupingBy(reason -> reason, Collectors.counting())));

@@ -141,7 +141,7 @@ public final class Drill implements AutoCloseable {
      * Opens the long-lived connections, starts the short ones, and waits until the traffic is steady.
      *
      * @param each the normal number of new connections per second
-     * @param before the burst rate, used in the last second before each measurement; at least {@code each} is used
+     * @param before the connection rate in the last second before each measurement; ignored if below {@code each}
      */
     public void fill(int connections, int each, int before) {
         client.hold(connections);

@@ -49,9 +49,9 @@ public final class RoutedCluster implements AutoCloseable {
     /** How the nodes forward. */
     public enum Layout {
         DIRECT_RETURN,
-        /** Full NAT from each node's address in the backends' network. */
+        /** Full NAT. Each node uses its own address in the backends' network as the source address. */
         HOST_SOURCES,
-        /** Full NAT from addresses in :source-networks, which the nodes announce to the backends' gateway. */
+        /** Full NAT with source addresses from :source-networks. The nodes announce them to the backends' gateway. */
         ROUTED_SOURCES
     }
 
@@ -84,7 +84,8 @@ public final class RoutedCluster implements AutoCloseable {
                 backends.forEach(backend -> rack.in(backend, script));
             }
         } else if (layout == Layout.ROUTED_SOURCES) {
-            // The backends share a switch with the nodes, and a redirect would tie their replies to one node.
+            // Ignore ICMP redirects. The backends share a switch with the nodes, so a redirect would make them bypass
+            // the router and send their replies to one fixed node.
             backends.forEach(backend -> rack.in(
                     backend,
                     "sysctl -qw net.ipv4.conf.all.accept_redirects=0 net.ipv4.conf.eth0.accept_redirects=0"
@@ -92,7 +93,7 @@ public final class RoutedCluster implements AutoCloseable {
         }
     }
 
-    /** Sets the running nodes up for another layout, and reloads them and their BIRDs. */
+    /** Reconfigures the running nodes for another forwarding layout, and reloads Weir and BIRD on each node. */
     public void change(Layout wanted) {
         setUp(wanted);
         daemons.keySet().forEach(place -> {
@@ -282,7 +283,10 @@ public final class RoutedCluster implements AutoCloseable {
         return rack.http(place).api(method, path, "");
     }
 
-    /** Waits until the router sends both VIPs to exactly these nodes, and also the replies to routed sources. */
+    /**
+     * Waits until the router uses exactly these nodes as next hops for both VIPs. With {@link Layout#ROUTED_SOURCES},
+     * also waits for the routes to the NAT source addresses.
+     */
     public void awaitRoutes(Place... places) {
         Map<String, List<String>> wanted = new HashMap<>();
         List<String> all = Stream.of(places).map(RoutedCluster::hop).sorted().toList();

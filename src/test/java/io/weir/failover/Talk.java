@@ -175,7 +175,7 @@ final class Talk {
         longest = 0;
     }
 
-    /** Whether an answer is late, or the connection has received no data since the given time. */
+    /** Whether an answer is overdue, or no data has arrived since the given time. */
     boolean isBehind(long since, long now) {
         if (ended) {
             return false;

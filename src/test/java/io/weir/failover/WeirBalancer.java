@@ -163,7 +163,7 @@ public final class WeirBalancer implements Balancer {
                 .containsAll(List.of("lb_cluster_nodes_total{state=\"alive\"} " + alive, "lb_cluster_in_sync 1"));
     }
 
-    /** Compares this node's state with its peers', and returns whether they agree in time. */
+    /** Compares this node's state with that of its peers. Returns whether they agreed before the timeout. */
     public boolean synchronize() {
         return rack.http(place).api("POST", "cluster/sync", "").contains("\"success\":true");
     }
@@ -212,9 +212,9 @@ public final class WeirBalancer implements Balancer {
     }
 
     /**
-     * Removes the pins and the files in /run. Sockets that are still closing keep a deleted namespace alive for
-     * minutes. The pinned links would stay attached to its loopback interface, and the node would refuse to start in
-     * the new namespace.
+     * Removes the BPF pins and the files in /run. This is needed because closing sockets keep a deleted namespace alive
+     * for minutes. The pinned BPF links would stay attached to its loopback interface, and Weir would then refuse to
+     * start in the new namespace.
      */
     @Override
     public void loseKernelState() {

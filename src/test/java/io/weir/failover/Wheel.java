@@ -39,7 +39,7 @@ final class Wheel {
         }
     }
 
-    /** Like {@link #pause}, but skips the ticks that have no work, up to the given number of milliseconds. */
+    /** Returns the milliseconds until the next tick that has work, or about {@code longest} if that is sooner. */
     long pauseUntilWork(long longest) {
         int ticks = 1;
         while (ticks * pause() < longest

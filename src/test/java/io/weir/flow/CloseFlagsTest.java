@@ -58,7 +58,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void a_node_that_also_forwards_a_flow_gets_close_flags_that_share_a_frame_with_the_close_event() {
+    void a_peer_that_also_forwards_a_flow_gets_its_fin_flags_even_if_the_owner_closes_it_in_the_same_frame() {
         nodes.carry(owner, 1);
         owner.packet(0);
         peer.packet(0);

@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the replication of flows between IPv4 and IPv6, which need frames of version 7. */
+/** Tests the replication of flows that are translated between IPv4 and IPv6. They need frames of version 7. */
 class CrossFamilyFlowsTest {
 
     private static final Duration MOMENT = Duration.ofMillis(300);
@@ -56,13 +56,13 @@ class CrossFamilyFlowsTest {
     private final SideBySide nodes = new SideBySide();
 
     @Test
-    void a_frame_of_version_7_has_the_source_address_in_the_targets_family() {
+    void a_frame_of_version_7_encodes_the_nat_source_address_in_the_address_family_of_the_target() {
         assertFrame(TO_V4, "07" + HEAD + V6_LISTENER + V4_TARGET + "0001" + "04" + V6_CLIENT + V4_SOURCE);
         assertFrame(TO_V6, "07" + HEAD + V4_LISTENER + V6_TARGET + "0001" + "04" + V4_CLIENT + V6_SOURCE);
     }
 
     @Test
-    void a_frame_of_version_7_also_carries_splices_and_close_flags() {
+    void a_frame_of_version_7_also_carries_tcp_sequence_offsets_and_close_flags() {
         FlowRecord flow = FlowCopies.withSplice(TO_V4, Optional.of(new Flow.Splice(0xfedcba98, 8)))
                 .withCloseFlags(CLIENT_FIN);
 
@@ -140,7 +140,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void a_cross_family_flow_from_the_hosts_own_address_is_not_replicated() {
+    void a_cross_family_flow_is_not_replicated_if_its_nat_source_is_the_hosts_own_address() {
         SideBySide.Node owner = nodes.add("lb-1");
         SideBySide.Node peer = nodes.add("lb-2");
         open(owner, translated(TO_V4, "10.1.0.254", true));

@@ -73,7 +73,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_replica_has_the_age_of_its_connection_although_the_sender_stalled() {
+    void a_replicated_flow_has_the_correct_age_even_if_the_sending_node_stalled() {
         nodes.run(Duration.ofSeconds(1));
         long began = nodes.now();
         one.exchange.opened(Flows.numbered(1), began, began);
@@ -260,7 +260,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void a_repeatedly_refused_flow_is_requested_with_exponential_backoff() {
+    void a_flow_that_the_table_keeps_refusing_is_requested_again_with_exponential_backoff() {
         nodes.run(Duration.ofSeconds(1));
         two.tables.unwanted = Optional.of(SideBySide.key(1));
         one.open(1);
@@ -290,7 +290,7 @@ class FlowExchangeTest {
     }
 
     @Test
-    void the_lag_is_the_time_from_the_event_to_its_acknowledgement() {
+    void the_replication_lag_is_the_time_from_a_flow_event_to_its_acknowledgement() {
         nodes.run(Duration.ofSeconds(1));
         for (int i = 0; i < 100; i++) {
             one.open(i);

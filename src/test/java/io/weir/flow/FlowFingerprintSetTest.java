@@ -159,8 +159,8 @@ class FlowFingerprintSetTest {
     }
 
     /**
-     * The digest is an XOR of keyed flow hashes, so somebody who knows the key (the secret) can find two sets of flows
-     * with the same digest by Gaussian elimination. Those sets must not collide under a different key.
+     * The digest is an XOR of flow hashes that are keyed with a secret. Anyone who knows the secret can use Gaussian
+     * elimination to find two sets of flows with the same digest. Those sets must not collide under another secret.
      */
     @Test
     void a_digest_collision_under_one_secret_does_not_occur_under_another_secret() {

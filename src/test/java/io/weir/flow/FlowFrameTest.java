@@ -142,7 +142,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_replication_disabled_frame_is_refused_if_its_header_is_not_zero() {
+    void a_frame_announcing_that_replication_is_disabled_must_have_an_all_zero_header() {
         byte[] bytes = FlowFrameWriter.write(FlowFrame.Silence.FRAME);
         bytes[2] = 1;
 

@@ -128,7 +128,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_whose_flow_times_out_gets_a_replica_from_the_peer_that_still_forwards_the_flow() {
+    void a_flow_that_times_out_on_one_node_is_replicated_back_from_a_peer_that_still_forwards_it() {
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
         two.packet(1);

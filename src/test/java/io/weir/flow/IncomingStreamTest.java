@@ -66,7 +66,7 @@ class IncomingStreamTest {
     }
 
     @Test
-    void a_comparison_requested_during_a_flow_transfer_reports_in_sync_only_after_the_transfer() {
+    void a_sync_check_during_a_flow_transfer_succeeds_only_after_the_transfer_has_ended() {
         syncEmptyTable();
         receive(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
         assertThat(stream.isInSync()).isTrue();

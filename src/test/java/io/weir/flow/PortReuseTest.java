@@ -51,7 +51,7 @@ class PortReuseTest {
     }
 
     @Test
-    void a_node_fetches_the_older_of_two_connections_with_the_same_5_tuple_after_the_newer_ends() {
+    void if_two_connections_share_a_5_tuple_the_older_is_replicated_after_the_newer_ends() {
         SideBySide.Node two = openLater();
         two.close(1);
         nodes.start(two, true);

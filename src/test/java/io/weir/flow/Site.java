@@ -52,7 +52,7 @@ final class Site {
         long lastPacket;
         boolean over;
 
-        /** Whether the connection was reset because it reached a node to which its flow was not replicated in time. */
+        /** Whether the connection was reset because its packets reached a node that had not yet received its flow. */
         boolean reset;
 
         Conversation(Key key, Way way, long opened) {

@@ -77,7 +77,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void replacing_a_flow_of_an_older_node_by_an_sni_routed_flow_causes_no_resync() {
+    void no_resync_is_needed_when_an_sni_routed_flow_replaces_a_flow_owned_by_an_older_node() {
         earlier.open(1);
         nodes.run(MOMENT);
         one.splice(1, 7);

@@ -46,7 +46,7 @@ abstract class AccessLogCases {
         this.log = site.lab().file("logs").resolve("access.log");
     }
 
-    /** No other test uses these proxy names, so the log has no lines about other connections under them. */
+    /** Adds proxies with names that no other test uses, so that their log lines all come from this test. */
     @BeforeAll
     void enableLog() {
         site.cables().forEach(Link::withoutOffloads);
@@ -106,7 +106,7 @@ abstract class AccessLogCases {
         assertThat(download.path("vip").asText()).isEqualTo(host + ":" + Nginx.PORT);
         assertThat(download.path("target").asText()).endsWith(":" + Nginx.PORT);
         assertThat(download.path("ended").asText()).isEqualTo("fin");
-        // a megabyte and its headers
+        // The count covers the 1 MB file plus the protocol headers.
         assertThat(download.path("bytes-to-client").asInt()).isBetween(MEGABYTE, MEGABYTE + MEGABYTE / 10);
         assertThat(download.path("packets-to-target").asInt()).isPositive();
 

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 /** Waits until a condition is true. The default timeout is generous, so that slow machines do not fail tests. */
 public final class Await {
 
-    /** An emulated machine needs a much longer timeout, so {@code load-on.sh} sets the property. */
+    /** The default timeout. {@code load-on.sh} raises it, because it runs the tests in a slow emulated machine. */
     static final Duration LONG = Duration.ofSeconds(Long.getLong("weir.timeoutSeconds", 30));
 
     private static final long SHORTEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);

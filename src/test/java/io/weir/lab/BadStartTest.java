@@ -84,7 +84,7 @@ class BadStartTest {
         nothingIsLeft();
     }
 
-    /** {@link SharedHostCases} tests the mode AUTO, which does not conflict with the program. */
+    /** The mode AUTO does not conflict with an existing XDP program. {@link SharedHostCases} tests that mode. */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC"})
     void weir_run_reports_an_existing_xdp_program_and_does_not_replace_it(XdpMode mode) {

@@ -55,7 +55,7 @@ class BgpTest {
 
     @Test
     @Order(1)
-    void full_NAT_connections_from_a_source_network_survive_the_standby_death_and_return_of_their_node()
+    void full_NAT_connections_with_routed_source_addresses_survive_when_their_node_stands_by_dies_or_returns()
             throws Exception {
         RoutedCluster cluster = started(ROUTED_SOURCES, 2, ONE, TWO);
         pair = cluster;
@@ -96,14 +96,14 @@ class BgpTest {
         }
     }
 
-    /** Waits until the trace shows a server's reply to this source address, and its translation for the client. */
+    /** Waits until the trace shows that a server's reply to this NAT source address is forwarded from the VIP. */
     private static void assertTracesReplies(BackgroundProcess trace, String source, String vip) {
         String to = " > " + source + ":";
         assertThat(trace.await(line -> line.contains(to)))
                 .containsSubsequence(" web", to, " => " + vip + ":" + Rack.PORT + " > ", " forwarded");
     }
 
-    /** Takes over the nodes of the first test, or starts them if that test has not passed. */
+    /** Returns two nodes in direct server return mode. Reuses the first test's nodes if that test has passed. */
     private RoutedCluster pairInDirectReturn() throws Exception {
         RoutedCluster cluster = pair;
         if (cluster == null) {
@@ -242,7 +242,7 @@ class BgpTest {
 
     @Test
     @Tag("slow")
-    void full_NAT_connections_survive_rerouting_while_the_node_that_opened_them_is_running() throws Exception {
+    void full_NAT_connections_survive_rerouting_as_long_as_the_node_that_opened_them_is_running() throws Exception {
         try (RoutedCluster cluster = started(HOST_SOURCES, 3, ONE, TWO);
                 CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
             long ofOne = serverSockets(cluster)

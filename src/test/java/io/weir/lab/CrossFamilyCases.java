@@ -87,7 +87,7 @@ abstract class CrossFamilyCases {
                 FullNatCases.API_AND_METRICS));
     }
 
-    /** Returns proxies that alternate between the far server and this port of the near server. */
+    /** Returns proxies that use round robin over two servers. The server "near" is reached on {@code nearPort}. */
     private static String twoTargets(int port, int nearPort, String keys) {
         return Office.proxies(
                 Office.VIP,
@@ -104,7 +104,7 @@ abstract class CrossFamilyCases {
                 """.formatted(port, addresses, Office.NEAR.v4(), SERVED, keys);
     }
 
-    /** Returns what the server sees of a TCP connection and of a UDP flow. */
+    /** Opens a TCP connection and a UDP flow. Returns the server's name and the source address that it saw for each. */
     private List<Seen> seen(String vip, int port) throws IOException {
         try (Conversation tcp = Conversation.tcp(office.client, vip, port);
                 Conversation udp = Conversation.udp(office.client, vip, port)) {
@@ -113,7 +113,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void a_target_behind_a_router_sees_the_host_address_of_its_own_family() throws IOException {
+    void a_target_behind_a_router_sees_the_load_balancers_host_address_as_the_source() throws IOException {
         for (String vip : Office.VIP.both()) {
             assertThat(seen(vip, TO_FAR))
                     .extracting(Seen::address)
@@ -129,7 +129,8 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void a_listener_without_a_vip_serves_the_other_family_only_with_cross_family() throws IOException {
+    void a_listener_without_a_vip_translates_ipv6_clients_to_ipv4_only_with_the_cross_family_option()
+            throws IOException {
         assertThat(seen(Office.BALANCER.v6(), CROSSING))
                 .extracting(Seen::server)
                 .containsOnly("near");
@@ -141,8 +142,9 @@ abstract class CrossFamilyCases {
     }
 
     /**
-     * The router has the small MTU only on its routes to the client and to the server. So each sender gets its ICMP
-     * errors from the far side of the load balancer, in the other address family.
+     * The router's MTU is lowered only on its routes to the client and to the server. A packet therefore passes the
+     * load balancer before it is found too big. Weir must translate each ICMP error back to the sender's address
+     * family.
      */
     @Test
     void both_ends_discover_a_path_mtu_of_1400_and_every_byte_arrives() throws Exception {
@@ -209,7 +211,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void the_server_name_selects_a_route_to_the_other_family() throws Exception {
+    void an_sni_route_can_lead_to_a_target_of_the_other_address_family() throws Exception {
         for (String vip : Office.VIP.both()) {
             assertThat(Visit.reached(office.client, vip, SniSite.PORT, Visit.hello("b.test", 0)))
                     .isEqualTo("far");
@@ -233,7 +235,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void stored_persistence_keeps_a_client_on_one_target_despite_round_robin() throws IOException {
+    void table_based_session_persistence_keeps_a_client_on_one_target_despite_round_robin() throws IOException {
         for (String vip : Office.VIP.both()) {
             List<String> servers = serversOfSixConnections(vip, PERSISTENT);
             assertThat(servers).containsOnly(servers.getFirst());
@@ -261,7 +263,7 @@ abstract class CrossFamilyCases {
         List.of(office.client, office.balancer).forEach(Host::forgetPathMtus);
     }
 
-    /** An open connection, and its four addresses with their ports as the commands print them. */
+    /** The four address:port pairs of an open connection, formatted as Weir's commands print them. */
     private record Listed(String client, String listener, String source, String target) {}
 
     private Listed open(String vip) throws IOException {
@@ -273,10 +275,10 @@ abstract class CrossFamilyCases {
                 text(FAR.like(vip), SERVED));
     }
 
-    /** Runs last, so that no other test takes the slower path of a trace. */
+    /** Runs last, because tracing switches packets to a slower code path, which other tests must not use. */
     @Test
     @Order(Integer.MAX_VALUE)
-    void trace_connections_and_explain_show_each_address_in_its_own_family() throws IOException {
+    void the_trace_connections_and_explain_commands_show_both_the_ipv4_and_the_ipv6_addresses() throws IOException {
         Program trace = office.weir.startCommand("trace", "-n", "1000");
         trace.await(line -> line.contains("tracing"));
         Listed ipv4 = open(Site.VIP_V4);
@@ -298,7 +300,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void explain_predicts_the_target_and_the_source_address_of_a_new_connection() {
+    void the_explain_command_predicts_the_target_and_the_source_address_of_a_new_connection() {
         for (String vip : Office.VIP.both()) {
             var answer = new Console(office.balancer)
                     .get("explain?client=%s&vip=%s"
@@ -314,7 +316,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void status_counts_the_share_of_a_target_once_although_it_serves_both_families() {
+    void status_shows_a_traffic_share_of_100_percent_for_a_sole_target_that_serves_ipv4_and_ipv6() {
         assertThat(office.weir.directly(PinnedNode::status).listeners())
                 .filteredOn(listener -> listener.address().endsWith(":" + TO_FAR))
                 .hasSize(4)

@@ -12,8 +12,8 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs {@link CrossFamilyCases} with a gigabyte each way, or with as many megabytes as the property {@code
- * weir.megabytes} says. It also runs {@link FragmentationCases}, so that one boot of another kernel covers both.
+ * Runs {@link CrossFamilyCases} with a gigabyte in each direction. The property {@code weir.megabytes} changes that
+ * amount. Also runs {@link FragmentationCases}, so that testing both on another kernel needs only one VM boot.
  */
 @LabTest
 @Tag("slow")

@@ -9,9 +9,10 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Checks that {@code weir detach} leaves no program, map, pin, qdisc, sysctl or runtime file of a node that has
- * forwarded traffic. The check ends the node, so make it the last test of a class that already runs one. Create the
- * check before the node's first start. Call {@link #stop} or {@link #kill}, then {@link #assertDetachLeavesNothing}.
+ * Checks that {@code weir detach} cleans up after a node that has forwarded traffic: no program, map, pin, qdisc,
+ * changed sysctl or runtime file may remain. Create this object before the node's first start. Call {@link #stop} or
+ * {@link #kill}, then {@link #assertDetachLeavesNothing}. These calls end the node, so make them in a class's last
+ * test.
  */
 final class DetachCheck {
 

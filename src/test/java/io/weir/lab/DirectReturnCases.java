@@ -96,7 +96,7 @@ abstract class DirectReturnCases {
     @BeforeParameterizedClassInvocation
     void switchTo(XdpMode next) {
         office.switchTo(next, SETTINGS);
-        if (next != XdpMode.NATIVE) { // native mode comes first, before the node runs
+        if (next != XdpMode.NATIVE) { // the node is not running yet in the first mode, NATIVE
             assertThat(health()).isEmpty();
         }
         office.client.usePorts(25_000 + 10_000 * next.ordinal(), 10_000);
@@ -104,7 +104,7 @@ abstract class DirectReturnCases {
         assertThat(office.weir.attachedAs("eth0")).isEqualToIgnoringCase(next.name());
     }
 
-    /** The far server is a client in other tests, so it must not keep the VIP. */
+    /** Removes the VIP from the host "far", because other tests use that host as a client. */
     @AfterAll
     void removeVip() {
         office.far.ip("addr flush to " + Site.VIP_V4 + "/32");
@@ -168,7 +168,7 @@ abstract class DirectReturnCases {
         }
     }
 
-    /** Undoes the bulk test's small MTU, so that the load balancer must learn the path MTU again in the next mode. */
+    /** Restores the MTU and clears the learned path MTUs, so that discovery is tested again in the next XDP mode. */
     @AfterParameterizedClassInvocation
     void restoreMtu() {
         office.router.run("ip link set far mtu 1500");

@@ -25,7 +25,7 @@ abstract class DirectReturnChoiceCases {
     private static final int PERSISTENT = 9000;
     private static final String API = ":admin-api {:enabled true} ";
 
-    /** The arguments are the addresses of the hosts near and neighbour. */
+    /** A format string. Its arguments are the addresses of the two servers, "near" and "neighbour". */
     private static final String PROXIES = """
             {:name "range" :mode :dsr :listen {:interfaces ["eth0"] :address "192.0.2.80" :port "8080-8089"}
              :default-target [{:ip "%1$s" :weight 50} {:ip "%2$s" :weight 50}]
@@ -42,8 +42,9 @@ abstract class DirectReturnChoiceCases {
     }
 
     /**
-     * Sets the servers up for direct server return: each has the VIP on lo and does not answer ARP for it. Each test
-     * reaches them by different addresses, so that the shared node does not count or drain another test's targets.
+     * Sets the servers up for direct server return: each has the VIP on lo and does not answer ARP for it. The tests
+     * share one node, so each test uses its own server addresses. This keeps their connection counts and drains
+     * separate.
      */
     @BeforeAll
     void prepareServers() {

@@ -37,7 +37,7 @@ class DnsTest {
             """ + MANY;
 
     @Test
-    void names_resolve_through_the_search_list_an_alias_the_hosts_file_and_tcp() {
+    void name_resolution_supports_search_domains_aliases_the_hosts_file_and_large_answers_over_tcp() {
         try (Lab lab = new Lab()) {
             Host node = lab.host("node");
             Dnsmasq.serve(node, RECORDS);

@@ -57,7 +57,7 @@ class FaultTest {
         site.switchTo(mode, () -> weir.reconfigure(weir.text(site.desired(SETTINGS.withXdpMode(mode), 100))));
     }
 
-    /** The kernel reports refused XDP frames only through a tracepoint. */
+    /** Weir counts these frames with a tracepoint, the only way in which the kernel reports a failed XDP redirect. */
     @Test
     @Order(1)
     void frames_refused_by_a_NIC_are_counted_and_forwarding_falls_back_to_tc() throws Exception {

@@ -29,8 +29,9 @@ final class FloodedSite {
     private static final int NEWCOMERS = 32;
 
     /**
-     * How many busy connections may wait for an answer at once. With more, the servers' virtual threads are never idle,
-     * and the JVM can then leave the thread of a new connection waiting until the client times out.
+     * The maximum number of busy connections that wait for an answer at once. A higher number keeps the servers'
+     * virtual threads busy all the time. The JVM may then not run the thread for a new connection before its client
+     * times out.
      */
     private static final int OPEN_QUESTIONS = 16;
 

@@ -17,8 +17,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests IPv4 packets without DF that exceed the MTU in full NAT. One host of the {@link Office} network is behind a
- * link of the load balancer with an MTU of 1,400. That host is a target of one proxy, and a client of another.
+ * Tests IPv4 packets without DF that exceed the MTU in full NAT. The test adds a host to the {@link Office} network,
+ * and connects it to the load balancer by a link with an MTU of 1,400. That host is a target of one proxy, and a client
+ * of another.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -65,7 +66,7 @@ abstract class FragmentationCases {
         narrow = office.lab.host("narrow");
         office.behind(office.balancer, GATEWAY, narrow, NARROW).mtu(1400);
         narrow.usePorts(office.client.firstPort(), 10_000);
-        // Announce the MSS of a link of 1,500 bytes, or the other end would send small segments from the start.
+        // Advertise the MSS for an MTU of 1,500. Otherwise the peer would never send a segment that needs fragmenting.
         narrow.run("ip route change default via %s advmss 1460; ip -6 route change default via %s advmss 1440"
                 .formatted(GATEWAY.v4(), GATEWAY.v6()));
         narrow.run("ip route add %s dev eth0 advmss 1460; ip route add %s dev eth0 advmss 1440"
@@ -136,7 +137,7 @@ abstract class FragmentationCases {
         assertThat(office.client.pathMtu(Site.VIP_V4)).isEqualTo(1400);
     }
 
-    /** Runs last, so that no other test takes the slower path of a trace. */
+    /** Runs last, because tracing switches packets to a slower code path, which other tests must not use. */
     @Test
     @Order(Integer.MAX_VALUE)
     void trace_does_not_name_the_target_as_the_destination_of_a_fragmented_reply() throws IOException {

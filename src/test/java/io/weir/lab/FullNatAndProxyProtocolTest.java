@@ -20,8 +20,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs several groups of tests in each attach mode, all on one node. Those of full NAT come first, because they must
- * work while IP forwarding is off. A node keeps forwarding on once it has had a listener with plain NAT.
+ * Runs several groups of tests in each attach mode, all on one node. The full NAT tests come first, because they must
+ * pass while IP forwarding is off. A listener with plain NAT makes the node turn forwarding on, and it then stays on.
  */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)

@@ -94,7 +94,7 @@ abstract class FullNatCases {
     }
 
     @Test
-    void explain_says_that_a_local_target_runs_on_this_host() {
+    void the_explain_command_reports_that_a_target_runs_on_the_load_balancer_host() {
         String steps = new Console(office.balancer)
                 .get("explain?client=%s&vip=%s:%d".formatted(Office.CLIENT.v4(), Site.VIP_V4, TO_THIS_HOST))
                 .path("steps")
@@ -103,7 +103,7 @@ abstract class FullNatCases {
     }
 
     @Test
-    void the_host_does_not_become_a_router_to_its_targets() {
+    void full_nat_leaves_ip_forwarding_off_so_targets_cannot_be_reached_directly() {
         for (String target : Office.CONTAINER.both()) {
             office.neighbour.ip("route replace " + target + " via " + Office.BALANCER.like(target));
         }

@@ -90,7 +90,7 @@ class FullNatChangeTest {
         }
     }
 
-    /** Each of these tests takes over the process that the previous one started. */
+    /** These tests run in order. Each reuses the Weir process that the previous test started. */
     @Nested
     @TestInstance(TestInstance.Lifecycle.PER_CLASS)
     @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -167,7 +167,7 @@ class FullNatChangeTest {
             }
         }
 
-        /** No other test uses this client host, so only this connection can raise its count of timeouts. */
+        /** The test checks the client host's counter of TCP timeouts, so it uses a host that no other test uses. */
         @Test
         @Order(3)
         void a_connection_is_reset_immediately_if_the_data_path_has_lost_its_flow() throws IOException {

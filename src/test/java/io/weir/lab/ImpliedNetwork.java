@@ -226,7 +226,7 @@ final class ImpliedNetwork {
         return address.stream().flatMap(one -> ports.stream().map(port -> new Place(one, port)));
     }
 
-    /** The name that the mock server at this place sends in its answers. */
+    /** The name that the mock server on this address and port sends in its answers. */
     String name(Place place) {
         return hosts.entrySet().stream()
                         .filter(host -> host.getValue().equals(place.address()))

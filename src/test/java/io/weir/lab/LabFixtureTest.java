@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the lab without a load balancer. If this fails, other failures in the lab are not the program's fault. */
+/** Tests the lab network without Weir. If this test fails, failures of other lab tests are not caused by Weir. */
 @LabTest
 class LabFixtureTest {
 

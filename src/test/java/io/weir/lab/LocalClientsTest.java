@@ -44,8 +44,8 @@ class LocalClientsTest {
         office = new Office(XdpMode.NATIVE);
         detach = new DetachCheck(office.balancer, office.weir, "eth0");
         Backend.start(office.far, "far", SERVED);
-        // Bind one socket to each address. For a wildcard UDP socket, the kernel would choose the source address of
-        // each reply. For a local client, it would choose the client's own address.
+        // Bind one socket to each address. A wildcard UDP socket would let the kernel choose the source address of each
+        // reply, and for a local client the kernel would choose the client's own address.
         Stream.of(LOOPBACK, Office.BALANCER)
                 .flatMap(at -> at.both().stream())
                 .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, SERVED)));
@@ -119,7 +119,7 @@ class LocalClientsTest {
 
     @Test
     @Order(7)
-    void a_target_on_this_host_serves_clients_of_the_other_family_without_a_listed_source_address() throws IOException {
+    void translation_between_ipv4_and_ipv6_to_a_local_target_needs_no_configured_source_address() throws IOException {
         office.weir.reload(office.configuration(crossingToThisHost(), ""));
         assertLocalTargetsServeTheOtherFamily();
     }
@@ -147,7 +147,7 @@ class LocalClientsTest {
 
     @Test
     @Order(8)
-    void local_clients_reach_remote_targets_of_the_other_family() throws Exception {
+    void local_clients_reach_remote_targets_of_the_other_address_family() throws Exception {
         String across = FULL + " :cross-family true";
         Tenant.start(office.far, "far", SniSite.EXACT_PORT);
         office.weir.reconfigure(office.configuration(
@@ -167,7 +167,9 @@ class LocalClientsTest {
         }
     }
 
-    /** The daemon is stopped while the addresses are added, so that the first SYN surely precedes the map update. */
+    /**
+     * The test adds the addresses while the daemon is down, so the first SYN arrives before they are in the BPF maps.
+     */
     @Test
     @Order(9)
     void local_clients_are_not_refused_on_an_address_that_the_daemon_has_not_noticed_yet() throws IOException {
@@ -193,13 +195,13 @@ class LocalClientsTest {
     /** The previous test has restarted the node without changing its proxies. */
     @Test
     @Order(10)
-    void a_target_on_this_host_still_serves_clients_of_the_other_family_after_a_restart() throws IOException {
+    void translation_between_ipv4_and_ipv6_to_a_local_target_still_works_after_a_restart() throws IOException {
         assertLocalTargetsServeTheOtherFamily();
     }
 
     @Test
     @Order(11)
-    void explain_warns_that_a_local_client_does_not_pass_lo_on_its_way_to_another_host() {
+    void the_explain_command_warns_that_a_local_client_bypasses_weir_if_its_destination_is_another_host() {
         Function<String, String> steps =
                 destination -> office.api("'explain?client=%s&vip=%s:80'".formatted(Office.BALANCER.v4(), destination))
                         .path("steps")
@@ -211,7 +213,8 @@ class LocalClientsTest {
 
     @Test
     @Order(12)
-    void a_listener_that_only_lists_lo_leaves_a_server_on_an_address_routed_to_lo_alone() throws IOException {
+    void a_listener_on_lo_without_the_local_clients_option_ignores_other_addresses_in_the_subnet_of_lo()
+            throws IOException {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
         String proxy = everywhere(80, Office.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
@@ -268,7 +271,7 @@ class LocalClientsTest {
 
     @Test
     @Order(1)
-    void a_listener_ignores_loopback_clients_if_it_has_a_vip_or_local_clients_is_off() {
+    void a_listener_ignores_loopback_clients_if_it_has_a_vip_or_lacks_the_local_clients_option() {
         for (int port : List.of(85, 87)) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, LOOPBACK.v4(), port))
                     .isInstanceOf(ConnectException.class);
@@ -278,7 +281,7 @@ class LocalClientsTest {
     /** A client of localhost tries ::1 first. A prompt refusal lets the client fall back to 127.0.0.1. */
     @Test
     @Order(4)
-    void a_loopback_client_that_is_denied_or_has_no_target_of_its_family_is_refused_at_once() {
+    void a_loopback_client_is_refused_at_once_if_it_is_denied_or_no_target_has_its_address_family() {
         for (int port : List.of(86, 89)) {
             assertThatThrownBy(() -> Conversation.tcp(office.balancer, LOOPBACK.v6(), port))
                     .isInstanceOf(ConnectException.class);

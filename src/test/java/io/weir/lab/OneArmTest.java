@@ -13,7 +13,10 @@ import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs two groups of tests on one node of a one-arm {@link Site}. The second removes a server's IPv6 address. */
+/**
+ * Runs two groups of tests on one node of a one-arm {@link Site}. The order matters, because the second group removes a
+ * server's IPv6 address.
+ */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
 class OneArmTest {

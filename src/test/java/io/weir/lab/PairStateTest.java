@@ -172,8 +172,8 @@ class PairStateTest {
         Program empty = weir.begin("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pins()));
         empty.await(line -> line.contains(" ready: "));
         empty.stop();
-        // Both nodes have the same id, so one must leave the cluster. If they started within 5 s of each other, a
-        // random number would decide which. Wait, so that the result is predictable.
+        // The new node will have the id of its peer, so one of them must leave the cluster. Normally the newer node
+        // leaves, but the choice is random if they started within 5 s of each other.
         Await.until("the peer is more than 5 s old", () -> System.nanoTime() - readyAt > TimeUnit.SECONDS.toNanos(5));
 
         // The test gives the new node the ID of its peer, so it can never get in sync and must stay not ready.
@@ -248,7 +248,7 @@ class PairStateTest {
     private static void awaitSync() {
         Await.until("the nodes are in sync", () -> {
             JsonNode answer = new Console(first).post("cluster/sync", "");
-            // A node that has not found its peer yet also reports success.
+            // Check the message too, because a node that has not found its peer yet also reports success.
             return answer.path("success").asBoolean()
                     && answer.path("message").asText().contains("in sync with lb-2");
         });

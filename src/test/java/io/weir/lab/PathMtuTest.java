@@ -50,7 +50,7 @@ class PathMtuTest {
     private static final int NARROW = 1280;
     private static final int MEGABYTES = 4;
 
-    /** The port whose targets have the other address family than their VIP. */
+    /** The listener port on which IPv4 clients get IPv6 targets, and IPv6 clients get IPv4 targets. */
     private static final int ACROSS = 9001;
 
     /**
@@ -208,8 +208,9 @@ class PathMtuTest {
     }
 
     /**
-     * The data path caches the MTU towards each target. A veth passes GSO packets of any size, so with the old MTU a
-     * whole transfer could succeed without an ICMP error.
+     * Sets the MTU of the narrow link. If that link leads from the load balancer to the server, waits until the data
+     * path has refreshed its cached MTU. Otherwise a whole transfer could succeed without an ICMP error, because a veth
+     * passes GSO packets of any size.
      */
     private void setMtu(int bytes) {
         narrow.mtu(bytes);
@@ -273,7 +274,8 @@ class PathMtuTest {
 
     @ParameterizedTest
     @EnumSource
-    void the_path_mtu_reported_to_a_sender_of_the_other_family_is_adjusted_by_20_bytes(Place place) throws Exception {
+    void the_reported_path_mtu_is_adjusted_by_20_bytes_when_translating_between_ipv4_and_ipv6(Place place)
+            throws Exception {
         narrow(place);
         boolean isNearClient = place == Place.CLIENT_SIDE || place == Place.CLIENT_CABLE;
 

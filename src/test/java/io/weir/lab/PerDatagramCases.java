@@ -52,7 +52,10 @@ abstract class PerDatagramCases {
             return 5300 + ordinal();
         }
 
-        /** The servers own the VIP of direct return, so it cannot be the source address of full NAT too. */
+        /**
+         * Direct server return needs a separate VIP, because the servers also have that address. Full NAT uses its VIP
+         * as the source address, and the servers would keep replies to one of their own addresses.
+         */
         At vip() {
             return this == DIRECT_RETURN ? Office.SPARE : Office.VIP;
         }
@@ -115,20 +118,22 @@ abstract class PerDatagramCases {
 
     @ParameterizedTest
     @EnumSource
-    void round_robin_divides_the_datagrams_of_one_socket_and_every_answer_returns(Way way) throws IOException {
-        // The servers' gateway is the load balancer, so direct return needs a client on the same switch.
+    void round_robin_spreads_the_datagrams_of_one_socket_over_the_servers_and_all_are_answered(Way way)
+            throws IOException {
+        // In direct server return, replies must bypass the load balancer, which is the servers' gateway. So that mode
+        // needs a client on the same switch.
         Host client = way == Way.DIRECT_RETURN ? office.neighbour : office.client;
         for (String vip : way.vip().both()) {
             assertThat(servers(client, vip, way.port(), 40, 20))
                     .filteredOn("one"::equals)
                     .hasSize(20);
-            // All fragments of a datagram must reach one server, so a hash of its identification replaces the rotation.
+            // All fragments of a datagram must reach one server, so Weir hashes the IP ID instead of using round robin.
             assertThat(servers(client, vip, way.port(), 40, 4000)).containsOnly("one", "two");
         }
     }
 
     @Test
-    void the_default_algorithm_divides_the_datagrams_of_one_socket_too() throws IOException {
+    void the_default_algorithm_also_spreads_the_datagrams_of_one_socket_over_the_servers() throws IOException {
         for (String vip : Office.VIP.both()) {
             assertThat(servers(office.client, vip, SCATTERED, 60, 20)).containsOnly("one", "two");
         }
@@ -152,7 +157,7 @@ abstract class PerDatagramCases {
         return (server.equals("one") ? ONE : TWO).v4() + ":" + SERVED;
     }
 
-    /** Runs last, so that no other test takes the slower path of a trace. */
+    /** Runs last, because tracing switches packets to a slower code path, which other tests must not use. */
     @Test
     @Order(Integer.MAX_VALUE)
     void trace_shows_the_target_of_each_datagram_of_one_socket_and_each_answer() throws IOException {
@@ -160,7 +165,7 @@ abstract class PerDatagramCases {
         String listener = Site.VIP_V4 + ":" + SCATTERED;
         try (Datagrams udp = Datagrams.open(office.client, Site.VIP_V4, SCATTERED)) {
             String client = Office.CLIENT.v4() + ":" + udp.socket().getLocalPort();
-            udp.exchange(20); // turns the fast path of XDP on, which must not hide the datagrams from the trace
+            udp.exchange(20); // activates the XDP fast path; the trace must still show every datagram
             Program trace = office.weir.trace("--client", Office.CLIENT.v4(), "-n", String.valueOf(2 * datagrams));
             List<String> targets = new ArrayList<>();
             while (targets.size() < datagrams) {
@@ -185,13 +190,13 @@ abstract class PerDatagramCases {
     }
 
     @Test
-    void without_the_key_one_server_gets_all_datagrams_of_a_socket() throws IOException {
+    void without_the_per_datagram_option_one_server_gets_all_datagrams_of_a_socket() throws IOException {
         List<String> servers = servers(office.client, Site.VIP_V4, BY_FLOW, 20, 20);
         assertThat(servers).containsOnly(servers.getFirst());
     }
 
     @Test
-    void a_tcp_connection_to_the_same_listener_keeps_its_target() throws IOException {
+    void a_tcp_connection_keeps_its_target_despite_the_per_datagram_option() throws IOException {
         try (Conversation tcp = Conversation.tcp(office.client, Site.VIP_V4, Way.NAT.port())) {
             String server = tcp.ask();
             assertThat(List.of(tcp.ask(), tcp.ask(), tcp.ask())).containsOnly(server);

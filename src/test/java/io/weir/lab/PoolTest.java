@@ -222,7 +222,10 @@ class PoolTest {
         assertThat(ask(8009)).isEqualTo(freed);
     }
 
-    /** Runs right after the restart and ends with a short deny list, so that later reloads and starts need not process the long one. */
+    /**
+     * Processing the long deny list slows down every reload and start. So this test runs early, right after the test
+     * that restarts the node, and replaces the list with a short one at its end.
+     */
     @Test
     @Order(2)
     void a_deny_list_of_100000_prefixes_blocks_a_client_and_is_read_again_on_reload() throws IOException {

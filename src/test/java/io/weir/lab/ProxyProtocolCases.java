@@ -168,7 +168,8 @@ abstract class ProxyProtocolCases {
 
     @Test
     @Order(2)
-    void a_server_of_the_other_family_receives_the_real_client_and_vip_without_retransmissions() throws Exception {
+    void the_proxy_header_has_the_original_addresses_and_needs_no_retransmission_with_ipv4_ipv6_translation()
+            throws Exception {
         long timeouts = timeouts();
         for (String vip : Office.VIP.both()) {
             assertNginxKnowsTheClient(vip, ACROSS_TO_NGINX);

@@ -13,8 +13,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Simulates an upgrade to a version whose programs the kernel rejects, by putting an invalid instruction into the
- * shipped programs. The running node is the earlier version, and is stopped.
+ * Simulates an upgrade to a version whose BPF programs the kernel rejects, by inserting an invalid instruction into
+ * them. The node that is already running acts as the old version, and the test stops it.
  */
 abstract class RefusingKernelCases {
 
@@ -87,8 +87,9 @@ abstract class RefusingKernelCases {
     }
 
     /**
-     * Starts weir with the copies of {@link #invalidate} ahead of its own objects. Java then rejects Weir's class
-     * archive, so leave it out: the JDK's default archive still shortens the start.
+     * Starts Weir with the BPF objects that {@link #invalidate} wrote, by putting them on the boot class path. Changing
+     * that path makes Java reject Weir's class data sharing archive. So the archive option is removed, which lets the
+     * JDK's default archive speed up the start.
      */
     private static Program startWithInvalidPrograms(Host host, String... arguments) {
         List<String> words = new ArrayList<>(BuiltProgram.words(arguments));

@@ -38,7 +38,10 @@ class ResetBothEndsTest {
             {:name "direct" :mode :dsr :listen {:interfaces ["eth0"] :address "198.51.100.80" :port 8001} :default-target "192.0.2.22:8001"}
             """;
 
-    /** The proxies of {@link #PROXIES}, and one with a limit of one connection, all with an idle timeout. */
+    /**
+     * The proxies of {@link #PROXIES} and three more. All have an idle timeout of 2 s, and all except "kept" reset idle
+     * connections.
+     */
     private static final String RESETTING_IDLE =
             (PROXIES + """
             {:name "across" :mode :full-nat :listen {:address "2001:db8::80" :port 8004} :default-target "192.0.2.21:8001"}
@@ -78,7 +81,7 @@ class ResetBothEndsTest {
     @ParameterizedTest
     @ValueSource(strings = {"generic", "tc"})
     @Order(1)
-    void on_idle_reset_closes_both_ends_and_frees_the_slot_but_spares_an_active_connection(String xdpMode)
+    void the_idle_timeout_resets_both_ends_and_frees_the_connection_slot_but_spares_an_active_connection(String xdpMode)
             throws IOException {
         configure(RESETTING_IDLE, xdpMode);
         assertThat(weir.attachedAs("eth0")).isEqualTo(xdpMode);
@@ -116,7 +119,10 @@ class ResetBothEndsTest {
         Await.until("the server has closed its ends", () -> server.established() == 0);
     }
 
-    /** The node resets a connection when an end answers its probe. The other end's answer is dropped here. */
+    /**
+     * The node probes both ends of an idle connection, and resets the connection when either end answers. The test
+     * drops the packets of one end, so that only the other end answers.
+     */
     @ParameterizedTest
     @CsvSource({"generic, client", "tc, server"})
     @Order(2)

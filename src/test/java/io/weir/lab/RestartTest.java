@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * Tests the state of targets after a node's start, and that the state survives a restart. Also tests what happens to
- * the data path between two processes. Each test continues where the previous one has ended.
+ * Tests the state of targets after a node's start, and that the state survives a restart. Also tests the data path
+ * while no Weir process is running. Each test continues where the previous one has ended.
  */
 @LabTest
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.TestClassOrder;
 
-/** Runs groups of tests that restart their node. Each group takes over the process that the previous one started. */
+/** Runs groups of tests that restart their node. Each group reuses the process that the previous group started. */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
 class RestartableNodeTest {

@@ -62,14 +62,14 @@ class RunningNodeTest {
     }
 
     @Test
-    @Order(1) // later reloads log the same line
+    @Order(1) // runs first, because the reloads of other tests log the line that this test waits for
     void sighup_reloads_the_configuration_file() {
         site.balancer().run("kill -HUP " + node.pid());
         awaitLog("reload (SIGHUP): nothing has changed");
     }
 
     @Test
-    @Order(2) // later tests cause warnings in the node's log
+    @Order(2) // runs early, because later tests add warnings to the node's log
     void a_second_node_on_the_same_pin_path_or_interfaces_is_refused_and_the_first_keeps_running() {
         Weir other = new Weir(site.balancer(), "other");
         Program.End sameInterface =

@@ -41,13 +41,14 @@ class ServersOnNodesTest {
     private static final Service DIRECT = new Service(DIRECT_VIP, 84, 84, ":mode :dsr");
 
     /**
-     * Each node uses its own address as the source address, as with BGP. After the VIP moves, a server therefore
-     * receives packets whose source address belongs to its own host.
+     * A service that translates between IPv4 and IPv6. Each node uses its own address as the NAT source, as in a BGP
+     * setup. Connections keep that source when the VIP moves. The server on the old master then receives packets from
+     * the new master that have its own host's address as their source.
      */
     private static final Service CROSS_FAMILY =
             new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");
 
-    /** The header shifts the TCP sequence numbers, so the peer must also take over that offset. */
+    /** The PROXY header shifts the TCP sequence numbers, so the peer needs that offset after a failover. */
     private static final Service WITH_HEADER = new Service(VIP, 86, 9086, CROSS_FAMILY.keys() + " :proxy-protocol :v1");
 
     private static final List<Service> SERVICES = List.of(FULL_NAT, HAIRPIN, NAT, DIRECT, CROSS_FAMILY, WITH_HEADER);
@@ -76,7 +77,7 @@ class ServersOnNodesTest {
     }
 
     @Test
-    void the_master_handles_all_connections_to_servers_on_the_nodes_and_they_survive_failover() throws Exception {
+    void connections_to_servers_that_run_on_the_nodes_go_through_the_master_and_survive_failover() throws Exception {
         buildNetwork();
         Node first = node(1);
         Node second = node(2);
@@ -215,7 +216,7 @@ class ServersOnNodesTest {
                                     ? Conversation.tcp(from, local, vip, service.port(), TIMEOUT_MS)
                                     : Conversation.udp(from, local, vip, service.port()));
                     if (service.equals(WITH_HEADER) && conversation instanceof Conversation.Tcp stream) {
-                        // The server echoes the header like any other line.
+                        // The server echoes the PROXY header like any other line.
                         assertThat(stream.receive())
                                 .contains(" PROXY TCP" + family + " ")
                                 .endsWith(" " + stream.local().getPort() + " " + service.port());

@@ -34,7 +34,10 @@ abstract class SharedHostCases {
     /** Reloads the node with this attach mode. */
     abstract void switchTo(XdpMode mode);
 
-    /** The first node finds another XDP program on its interface. On a veth, the mode AUTO uses the TC hook. */
+    /**
+     * The first node's interface already has another XDP program. There is no conflict, because the default mode, AUTO,
+     * attaches to a veth by TC.
+     */
     @Test
     void two_nodes_on_one_host_run_independently_and_leave_other_xdp_programs_and_namespaces_alone() throws Exception {
         try (Site elsewhere = Site.twoArm(1, Frames.WHOLE)) {

@@ -75,7 +75,7 @@ class SmallHostTest {
 
         Exposition metrics = Exposition.parse(host.run("curl -sSf http://127.0.0.1:9090/metrics"));
         assertThat(metrics.value("lb_heap_limit_bytes"))
-                .isEqualTo((128 << 20) - (3264 << 10)); // minus one GC survivor space, a tenth of 32 MB
+                .isEqualTo((128 << 20) - (3264 << 10)); // the 128 MiB heap minus one GC survivor space
         assertThat(metrics.value("lb_heap_used_bytes"))
                 .isPositive()
                 .isLessThanOrEqualTo(metrics.value("lb_heap_committed_bytes"));

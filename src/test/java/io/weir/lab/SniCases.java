@@ -62,7 +62,7 @@ abstract class SniCases {
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void handshakes_for_ten_names_reach_the_right_servers_and_preserve_the_client_address(String vip) {
-        // Name the key exchange, because the system's default may be P-384, which costs several times the CPU time.
+        // Choose the curves explicitly. The system's default may be P-384, which needs several times more CPU time.
         List<String> answers = curl(
                         vip,
                         "-Z --parallel-max 8 --parallel-immediate --curves X25519:P-256 --http1.1 -H 'Connection: close'",
@@ -197,9 +197,9 @@ abstract class SniCases {
         List<Host> ends = List.of(sni.client, sni.server);
         Path defaults =
                 sni.site.lab().write("sysctl.conf", sni.client.run("sysctl net.ipv4.tcp_dsack net.ipv4.tcp_rmem"));
-        // The test counts the SACK blocks that the server discards as invalid, so rule out two harmless causes of that.
+        // The test counts the SACK blocks that the server discards as invalid. Two settings prevent harmless discards.
         // A large receive buffer keeps the client from dropping data that it has already SACKed. D-SACK is disabled,
-        // because the server can mistake its blocks for invalid ones.
+        // because the server can mistake D-SACK blocks for invalid ones.
         sni.client.run("sysctl -qw net.ipv4.tcp_dsack=0 net.ipv4.tcp_rmem='4096 33554432 33554432'");
         long disordered = sni.client.counter("TcpExtTCPOFOQueue");
         long discarded = sni.server.counter("TcpExtTCPSACKDiscard");

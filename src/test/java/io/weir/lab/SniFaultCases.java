@@ -122,7 +122,7 @@ abstract class SniFaultCases {
 
     @Test
     @Order(8)
-    void a_target_with_a_small_mss_gets_no_larger_segments() throws Exception {
+    void a_target_gets_no_segment_larger_than_its_mss() throws Exception {
         sni.server.run("ip -6 route change default via fd80:1::1 advmss 1300");
         try {
             for (int i = 0; i < 2; i++) {

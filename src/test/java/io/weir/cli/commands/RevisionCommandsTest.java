@@ -76,7 +76,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void apply_with_restore_ignores_which_revision_the_backup_file_was_based_on() throws IOException {
+    void apply_with_the_restore_option_ignores_the_parent_revision_named_in_the_backup() throws IOException {
         run("history", "current");
         String backup = Files.writeString(directory.resolve("backup.edn"), out.toString())
                 .toString();

@@ -19,7 +19,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests {@code weir setup} for BGP in full NAT. The host has 192.0.2.1/24 on eth0, and 10.0.0.251/24 on eth1. */
+/**
+ * Tests {@code weir setup} with BGP and a source network, the prefix from which the nodes take their source addresses
+ * for full NAT. The host has 192.0.2.1/24 on eth0, and 10.0.0.251/24 on eth1.
+ */
 class SetupSourceNetworksTest {
 
     private static final String NODE = "--mode full-nat --vip 203.0.113.80 --peer 10.0.0.252 ";
@@ -61,7 +64,7 @@ class SetupSourceNetworksTest {
     }
 
     @Test
-    void only_the_router_towards_the_backends_learns_the_source_network() {
+    void the_nat_source_prefix_is_announced_only_to_the_router_on_the_backend_side() {
         assertThat(setup(TWO_ARMS + "--source-address 10.9.0.1/28")).isZero();
 
         assertThat(written("bird/bird.conf"))
@@ -73,7 +76,7 @@ class SetupSourceNetworksTest {
     }
 
     @Test
-    void without_a_source_network_setup_warns_that_connections_end_with_their_node() {
+    void setup_warns_that_connections_cannot_fail_over_if_no_nat_source_prefix_is_given() {
         assertThat(setup(TWO_ARMS)).isZero();
         assertThat(out.toString()).contains("warning: connections will end with the node that opened them");
     }
@@ -99,7 +102,7 @@ class SetupSourceNetworksTest {
             --bgp 10.0.0.254 --source-address 203.0.113.81/28    | contains 203.0.113.80
             --bgp 10.0.0.254 --source-address 2001:db8:9::1/64   | has the address family of
             """)
-    void a_source_network_that_cannot_work_is_refused(String options, String error) {
+    void an_unusable_nat_source_prefix_is_refused(String options, String error) {
         assertThat(setup(NODE + "-t 10.0.0.1 " + options)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains(error);
         assertThat(services.written).isEmpty();
@@ -119,7 +122,7 @@ class SetupSourceNetworksTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"10.9.0.2", "10.9.0.2/28"})
-    void a_joining_node_gets_its_own_address_in_the_source_network(String address) {
+    void a_joining_node_gets_its_own_address_in_the_nat_source_prefix(String address) {
         assertThat(join(invitingFile(), "--source-address " + address)).isZero();
 
         assertSources("10.9.0.2");
@@ -127,7 +130,7 @@ class SetupSourceNetworksTest {
     }
 
     @Test
-    void a_joining_node_also_replaces_the_address_in_a_hand_written_file() {
+    void a_joining_node_gets_its_own_source_address_even_if_the_copied_configuration_has_no_comments() {
         assertThat(join(invitingFile().replaceAll(";;.*", ""), "--source-address 10.9.0.2"))
                 .isZero();
         assertSources("10.9.0.2");
@@ -139,7 +142,7 @@ class SetupSourceNetworksTest {
             --source-address 10.9.0.1 | is the inviting node's source address
             --source-address 10.9.1.2 | is not in the cluster's :source-networks
             """)
-    void a_joining_node_without_an_address_of_its_own_is_refused(String options, String error) {
+    void a_joining_node_is_refused_if_it_has_no_source_address_of_its_own(String options, String error) {
         assertThat(join(invitingFile(), options)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains(error);
         assertThat(services.written).isEmpty();

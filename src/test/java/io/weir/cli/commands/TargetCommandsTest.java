@@ -42,7 +42,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void the_wait_option_accepts_a_drain_that_is_already_running_or_complete() throws Exception {
+    void drain_with_the_wait_option_succeeds_if_the_target_is_already_draining_or_drained() throws Exception {
         rig.active.set(2);
         assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.DONE);
         assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.FAILED);
@@ -174,7 +174,7 @@ class TargetCommandsTest extends NodeCommandFixture {
                 "--verify-tls --host a.example:80 --port 0   | port:",
                 "--timeout-ms 100 --expected-codes 200,99    | expected-codes[1]:"
             })
-    void check_options_are_validated_like_configuration_keys(String options, String wrong) {
+    void health_check_options_are_validated_like_configuration_keys(String options, String wrong) {
         String arguments = "health web " + FIRST + " --check " + options;
         assertThat(run(arguments.split(" "))).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).startsWith("weir: " + wrong);

@@ -21,7 +21,7 @@ class ServerSharesTest {
         "500, 500, 0, false",
         "0, 0, 0, false"
     })
-    void the_check_passes_only_if_the_counts_are_close_to_the_weights(
+    void the_demo_check_passes_only_if_the_answer_counts_are_proportional_to_the_server_weights(
             int first, int second, int third, boolean follows) {
         List<String> lines = List.of("web-1 " + first, "web-2 " + second, "web-3 " + third);
         assertThat(ServerShares.parse(lines, WEIGHTS).followsWeights()).isEqualTo(follows);
@@ -35,7 +35,7 @@ class ServerSharesTest {
     }
 
     @Test
-    void server_names_are_aligned_with_their_shares() {
+    void server_names_and_traffic_percentages_are_printed_in_aligned_columns() {
         assertThat(ServerShares.headings(WEIGHTS)).isEqualTo("   web-1   web-2   web-3");
         assertThat(new ServerShares(WEIGHTS, WEIGHTS).shares()).isEqualTo("    50.0    30.0    20.0");
     }

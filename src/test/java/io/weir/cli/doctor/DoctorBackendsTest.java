@@ -22,8 +22,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A load balancer and another router connect the clients' network to a backend host. Each address of that host has
- * different routes.
+ * Tests the backend checks of {@code weir doctor}. The backend host can reach the clients through the load balancer or
+ * through another router. It has several addresses, each with its own routing table.
  */
 @LabTest
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -100,7 +100,7 @@ class DoctorBackendsTest {
     }
 
     @Test
-    void a_vrrp_backup_reports_backends_that_are_unreachable_or_route_replies_through_the_backup() throws Exception {
+    void doctor_on_a_vrrp_backup_reports_unreachable_backends_and_replies_routed_through_the_backup() throws Exception {
         Vrrp backup = new Vrrp(true, Map.of("clients", new VipRole.Backup(0)));
         assertThat(examine("udp", backup, "10.0.0.1", "10.0.0.2", "10.0.0.9", "10.9.0.1"))
                 .containsExactly(

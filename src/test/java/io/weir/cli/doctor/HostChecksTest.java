@@ -70,7 +70,7 @@ class HostChecksTest {
     }
 
     @Test
-    void only_drop_counters_with_a_remedy_are_reported() {
+    void a_drop_counter_is_reported_only_if_doctor_can_suggest_a_fix() {
         assertThat(DataPathChecks.counts(new Table(190, 200), Map.of(Reason.NO_ROOM, 3L, Reason.NOT_IP, 9L)))
                 .containsExactly(
                         warning("95 of 100 connection slots are in use: raise :max-connections"),

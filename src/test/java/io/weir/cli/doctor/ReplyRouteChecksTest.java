@@ -13,7 +13,7 @@ import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The host reaches 10.0.0.0/24 and its backend by eth1, and 192.0.2.0/24 by eth0. */
+/** In these tests, eth1 is on the backend's subnet, 10.0.0.0/24, and eth0 is on 192.0.2.0/24. */
 class ReplyRouteChecksTest {
 
     private final ReplyRouteChecks checks =
@@ -29,7 +29,7 @@ class ReplyRouteChecksTest {
         "192.0.2.254, 10.9.0.0/28, WARNING",
         "10.0.0.254, 192.0.2.80, PROBLEM"
     })
-    void a_source_network_must_be_exported_to_a_router_towards_the_backends(
+    void doctor_checks_that_the_nat_source_prefix_is_exported_to_a_router_on_the_backend_side(
             String router, String exported, Finding.Level level) {
         BgpStatus status = new BgpStatus(
                         List.of(),

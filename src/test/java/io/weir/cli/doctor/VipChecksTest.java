@@ -95,7 +95,7 @@ class VipChecksTest {
     }
 
     @Test
-    void a_different_notify_fifo_is_reported() throws IOException {
+    void a_notify_fifo_path_that_differs_between_keepalived_and_weir_is_reported() throws IOException {
         assertThat(findings(FILE.replace("LINE", "192.0.2.80").replace("/weir/", "/"), "MASTER", "192.0.2.80"))
                 .contains("add 'vrrp_notify_fifo /run/weir/vrrp'");
     }

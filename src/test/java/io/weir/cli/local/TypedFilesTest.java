@@ -152,8 +152,8 @@ class TypedFilesTest {
     }
 
     /**
-     * Checks the files that a configuration names. As a side effect, the check test-loads the BPF programs once per
-     * {@link Desired} instance. Equal configurations are mapped to one instance here, to avoid repeating that load.
+     * Checks the files that a configuration refers to. The check also loads the BPF programs, once for each
+     * {@link Desired} instance. To avoid repeated loads, this method reuses one instance for equal configurations.
      */
     private static List<String> missingOnHost(Path config) {
         return PROGRAM.missingOnHost(

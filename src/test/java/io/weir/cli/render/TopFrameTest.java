@@ -80,7 +80,8 @@ class TopFrameTest {
     }
 
     @Test
-    void failures_are_shown_per_target_or_per_proxy_if_they_have_no_target() throws IOException {
+    void failed_connections_are_shown_under_their_target_or_under_their_proxy_if_no_target_was_chosen()
+            throws IOException {
         TopFrame frame = TopFrame.between(failing(10, 4, 1), failing(12, 18, 7));
         assertThat(frame.lines("head", TopRow.Order.NEW, false, 100, 24))
                 .anyMatch(line -> line.matches("a +t1 +50 +0 +7 +1 .*"))

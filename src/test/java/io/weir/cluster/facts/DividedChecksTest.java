@@ -105,7 +105,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_node_checks_every_target_itself_once_nodes_stop_dividing_the_health_checks() {
+    void a_node_checks_every_target_itself_after_health_check_sharing_is_turned_off() {
         FactExchange exchange = exchange(SHARING);
         exchange.up(OTHER, at(0));
         exchange.checks(CHECKS, at(1));
@@ -118,7 +118,7 @@ class DividedChecksTest extends FactExchangeFixture {
     }
 
     @Test
-    void the_check_fingerprint_is_resent_until_the_peer_acknowledges_it() {
+    void the_hash_of_the_health_check_configuration_is_resent_until_the_peer_acknowledges_it() {
         FactExchange exchange = exchange(SHARING);
         exchange.checks(CHECKS, at(1));
         long fingerprint = ((FactFrame.Digest) sent.getLast()).checks();

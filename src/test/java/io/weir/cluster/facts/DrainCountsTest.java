@@ -33,7 +33,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void counts_for_an_earlier_drain_are_ignored() {
+    void connection_counts_for_an_earlier_drain_are_ignored() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.received(PEER, facts(drain(WALL)), at(1));
         exchange.received(PEER, count(WALL - 1, 0), at(2));
@@ -91,7 +91,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_waits_two_counting_intervals_for_a_dead_peer_if_the_interval_is_long() {
+    void a_drain_waits_for_a_dead_peer_for_two_intervals_if_connection_counts_are_reported_rarely() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.drains().drainCountInterval(Duration.ofSeconds(30));
         exchange.died(PEER, at(0));
@@ -113,7 +113,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void the_counts_of_a_restarted_peer_are_discarded() {
+    void the_connection_counts_of_a_restarted_peer_are_discarded() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         counted(exchange, 3);
         exchange.died(PEER, at(1_000));
@@ -125,7 +125,7 @@ class DrainCountsTest extends FactExchangeFixture {
     }
 
     @Test
-    void a_drain_restored_after_a_restart_is_ended_even_by_an_old_undrain_from_a_peer() {
+    void an_undrain_from_a_peer_ends_a_drain_restored_at_startup_even_if_the_undrain_is_old() {
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));

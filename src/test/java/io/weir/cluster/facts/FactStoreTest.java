@@ -95,7 +95,7 @@ class FactStoreTest {
     }
 
     @Test
-    void state_received_for_an_unknown_target_is_returned_once_the_target_is_configured() {
+    void the_store_keeps_the_state_of_an_unknown_target_and_returns_it_when_the_target_is_configured() {
         store.put(KEY, DOWN, 0, 0);
 
         assertThat(store.configured(Set.of(KEY.target()), 1)).containsExactly(Map.entry(KEY, DOWN));

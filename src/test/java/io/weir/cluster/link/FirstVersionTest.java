@@ -66,7 +66,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void the_capability_bytes_are_appended_after_the_fields_of_protocol_version_1() throws IOException {
+    void a_node_identity_encodes_its_capability_bytes_after_the_fields_of_protocol_version_1() throws IOException {
         Identity first = identity("caller", 3);
         Identity present = new Identity(first.node(), first.boot(), first.address(), first.age());
 
@@ -89,7 +89,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void the_second_capability_byte_follows_the_name_and_the_readiness_fields() throws IOException {
+    void a_node_identity_encodes_its_second_capability_byte_after_the_name_and_readiness_fields() throws IOException {
         Identity first = identity("caller", 3);
         Identity.Standing standing = new Identity.Standing(false, List.of(7), List.of());
         Identity present =

@@ -60,7 +60,7 @@ class KeyExchangeTest {
         assertThat(opens(transcript, callers, HELLO_BYTES + KEY_BYTES)).isFalse();
     }
 
-    /** Shows that the test's attack is real: protocol version 1 has no key exchange, so the attack succeeds there. */
+    /** Shows that this way of decrypting a recording works: it succeeds with version 1, which has no key exchange. */
     @Test
     void a_recorded_session_of_version_1_can_be_decrypted_with_the_shared_key() throws Exception {
         Pipe toCalled = new Pipe();
@@ -102,7 +102,9 @@ class KeyExchangeTest {
         assertThat(publicKeyOperations).hasValue(0);
     }
 
-    /** The nonce check cannot catch this replay, because it goes to a node that has never seen the nonce. */
+    /**
+     * The session is replayed to a node that has never seen its nonce, so the check for repeated nonces does not help.
+     */
     @Test
     void a_replayed_session_causes_no_public_key_operation() throws IOException {
         byte[] recorded = pair(new Pipe(), new Pipe()).toCalled.all();

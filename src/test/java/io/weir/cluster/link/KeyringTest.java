@@ -67,7 +67,7 @@ class KeyringTest {
     }
 
     @Test
-    void a_missing_file_is_refused_with_advice() {
+    void the_error_for_a_missing_keyring_file_explains_how_to_create_one() {
         Path file = folder.resolve("none");
         assertThatThrownBy(() -> Keyring.read(file))
                 .hasMessageContainingAll(file.toString(), "openssl rand -base64 32");

@@ -346,7 +346,7 @@ class LinksTest {
     }
 
     @Test
-    void an_exception_in_the_listener_ends_only_the_current_connection() throws IOException {
+    void an_exception_in_a_link_callback_ends_only_the_current_connection() throws IOException {
         AtomicInteger ups = new AtomicInteger();
         Links to = listener(Pair.ONE);
         OutgoingLink link = sender(Pair.ONE).keep(address(to), LinkKind.FLOWS, new OutgoingLink.Listener() {

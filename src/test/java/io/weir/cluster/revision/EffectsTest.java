@@ -40,7 +40,7 @@ class EffectsTest {
     }
 
     @Test
-    void targets_of_the_other_family_count_while_the_proxy_translates_to_them() {
+    void the_estimate_of_moved_connections_includes_ipv6_targets_if_ipv4_clients_are_translated_to_them() {
         Desired translated = fullNat("\"[2001:db8::1]:80\"");
 
         assertThat(Effects.between(translated, fullNat("\"[2001:db8::1]:80\" \"[2001:db8::2]:80\""), Map.of()))
@@ -50,7 +50,7 @@ class EffectsTest {
     }
 
     @Test
-    void connections_of_a_removed_target_are_counted() {
+    void the_change_summary_counts_the_connections_that_stay_on_a_removed_target() {
         assertThat(Effects.between(two, web("\"10.0.0.1:80\""), Map.of("web", 120L)))
                 .containsExactly("web: 50 % of new connections go elsewhere; 120 connections stay on a removed target");
     }

@@ -67,7 +67,7 @@ class HistoryTest {
     }
 
     @Test
-    void initial_revisions_that_differ_in_access_lists_conflict_unless_one_has_a_successor() {
+    void two_initial_revisions_with_different_access_lists_conflict_unless_one_has_a_child_revision() {
         Header plain = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");

@@ -72,8 +72,8 @@ class RevisionFilesTest {
     }
 
     /**
-     * The file "running" names the revision that last ran. Weir pads this file, but must also read it without padding,
-     * as this test writes it.
+     * The file "running" names the revision that last ran. Weir writes this file with padding. The test writes it
+     * without padding, which Weir must also accept.
      */
     @Test
     void the_file_that_names_the_running_revision_can_be_read_in_format_1() throws IOException {

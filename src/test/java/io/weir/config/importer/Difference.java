@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A reported change in behavior, in a form that a test can compare with its observations.
+ * A change in behavior that the importer reported. Tests compare it with the differences that they observe.
  *
  * @param line the number of the reported line
  * @param ports the affected listener ports; empty for all
@@ -24,10 +24,7 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
         return ports.isEmpty() || ports.stream().anyMatch(range -> range.contains(port));
     }
 
-    /**
-     * Returns the behavior changes that the import reported. Only changes to the set of clients or servers are
-     * included.
-     */
+    /** Returns the reported changes in behavior that the importer has classified with an {@link Effect}. */
     public static List<Difference> allOf(Import imported) {
         return imported.draft.remarks.effects().stream()
                 .map(effect -> of(effect.getValue(), effect.getKey(), imported.draft.services))

@@ -306,7 +306,7 @@ class ImportTest {
     }
 
     @Test
-    void a_dual_stack_port_does_not_open_the_other_ports_of_its_service_to_ipv6() throws Exception {
+    void importing_one_dual_stack_port_does_not_enable_ipv6_on_the_other_ports_of_the_service() throws Exception {
         Import imported = imported("N listen [::]:80; listen 81; listen 80 udp;");
 
         assertThat(Imports.desired(imported).proxies())
@@ -340,7 +340,8 @@ class ImportTest {
             N proxy_requests 1; => 0
             - upstream u { hash $remote_addr$remote_port; server a:1; server b:1; } server { listen 1 udp; proxy_requests 1; proxy_pass u; } => 0
             """)
-    void datagrams_are_balanced_one_by_one_only_where_the_original_does_so(String input, int proxies) throws Exception {
+    void per_datagram_balancing_is_enabled_only_if_the_original_configuration_uses_it(String input, int proxies)
+            throws Exception {
         Import imported = imported(input);
 
         assertThat(Imports.desired(imported).proxies())
@@ -350,7 +351,7 @@ class ImportTest {
     }
 
     @Test
-    void separate_proxies_for_tcp_and_udp_get_only_the_keys_of_their_protocol() throws Exception {
+    void imported_tcp_and_udp_proxies_each_get_only_the_settings_for_their_protocol() throws Exception {
         Import imported = imported("N listen 53 udp; proxy_requests 1; proxy_timeout 9s;");
 
         assertThat(Imports.flat(imported))

@@ -31,7 +31,7 @@ class RuleListTest {
             .map(Cidr::parse)
             .toList();
 
-    /** A rule condition, paired with a simple reference implementation that the test compares it with. */
+    /** A rule condition and a simple reference implementation of it. The test compares their results. */
     private record Pair(Condition condition, Predicate<Connection> plain) {}
 
     @Test

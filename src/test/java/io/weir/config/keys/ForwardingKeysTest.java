@@ -50,13 +50,16 @@ class ForwardingKeysTest {
         :address '192.0.2.80'                    | V4 | :cross-family true :source-routes [{:source '10.1.0.0/16' :target V6}]
         :address '192.0.2.80'                    | V4 | :cross-family true :sni-routes [{:sni-hostname 'a.example' :target V6}]
         """)
-    void full_nat_crosses_families_if_the_key_is_set_or_a_VIP_has_no_default_target_of_its_family(
+    void ipv4_ipv6_translation_is_on_if_requested_or_if_a_VIP_has_no_default_target_of_its_address_family(
             String listen, String targets, String keys) {
         assertThat(options(file(listen, targets, FULL_NAT + keys), Protocol.TCP).flags())
                 .contains(Flag.CROSS_FAMILY);
     }
 
-    /** Earlier versions accept all these files, so an upgrade must not let a client reach more targets. */
+    /**
+     * Versions without IPv4/IPv6 translation accept all these files. An upgrade must not turn translation on for them,
+     * because clients could then reach targets that they could not reach before.
+     */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
         ``                                       | V4    | :mode :full-nat
@@ -70,7 +73,8 @@ class ForwardingKeysTest {
         :address :local                          | V4    | :hairpin true
         :address '2001:db8::80'                  | V4    | :mode :dsr :encapsulation :ipip
         """)
-    void a_file_that_is_valid_without_translation_does_not_cross_families(String listen, String targets, String keys) {
+    void ipv4_ipv6_translation_stays_off_if_the_configuration_is_valid_without_it(
+            String listen, String targets, String keys) {
         ConfigFile file = file(listen, targets, keys);
 
         assertThat(options(file, Protocol.TCP).flags()).doesNotContain(Flag.CROSS_FAMILY);
@@ -109,7 +113,7 @@ class ForwardingKeysTest {
 
     @ParameterizedTest
     @CsvSource({":nat", ":full-nat", ":dsr"})
-    void per_datagram_applies_to_the_udp_listener_alone_in_every_mode(String mode) {
+    void the_per_datagram_option_affects_only_the_udp_listener_in_every_forwarding_mode(String mode) {
         ConfigFile file = file(":address '192.0.2.80'", "V4", ":per-datagram true :mode " + mode);
 
         assertThat(options(file, Protocol.UDP).flags()).contains(Flag.PER_DATAGRAM);
@@ -123,13 +127,13 @@ class ForwardingKeysTest {
         ":on-idle :reset, true",
         ":on-idle :reset :session-persistence {}, true"
     })
-    void idle_connections_are_reset_only_on_request(String keys, boolean resets) {
+    void idle_connections_are_reset_only_if_the_on_idle_option_is_set_to_reset(String keys, boolean resets) {
         assertThat(options(file("", "V4", keys), Protocol.TCP).proxyOptions().resetsIdle())
                 .isEqualTo(resets);
     }
 
     @Test
-    void source_addresses_cause_a_warning_if_no_target_has_their_family() {
+    void source_addresses_cause_a_warning_if_no_target_has_the_same_address_family() {
         String listen = ":address '2001:db8::80'";
 
         assertThat(file(listen, "V4", FULL_NAT + ":source-addresses ['192.0.2.81']")
@@ -143,7 +147,7 @@ class ForwardingKeysTest {
     }
 
     @Test
-    void on_idle_causes_a_warning_only_in_a_proxy_without_tcp() {
+    void the_on_idle_option_causes_a_warning_only_in_a_proxy_without_tcp() {
         assertThat(file("", "V4", ":on-idle :reset").warnings()).isEmpty();
         assertThat(file(":protocols [:udp]", "V4", ":on-idle :reset").warnings())
                 .singleElement()
@@ -152,7 +156,7 @@ class ForwardingKeysTest {
     }
 
     @Test
-    void the_keys_are_written_back_and_a_reload_reports_them() {
+    void forwarding_options_survive_a_round_trip_through_text_and_appear_in_a_diff() {
         Desired plain = file("", "V4", FULL_NAT).desired();
         Desired all = file("", "V4", FULL_NAT + ":cross-family true :per-datagram true :on-idle :reset")
                 .desired();
@@ -163,7 +167,7 @@ class ForwardingKeysTest {
                 .containsExactlyInAnyOrder("proxies[p].cross-family", "proxies[p].per-datagram", "proxies[p].on-idle");
     }
 
-    /** A version without these keys can then read the written file. */
+    /** Omitting the values keeps the written file readable for older versions, which do not know these keys. */
     @Test
     void default_and_implied_values_are_not_written() {
         Desired desired = file(":address '2001:db8::80'", "V4", FULL_NAT + ":per-datagram false :on-idle :keep")

@@ -101,7 +101,7 @@ final class IneffectiveSettingsTest {
                 "{:circuit-breaker {:min-requests 5}} | settings.circuit-breaker: does nothing without :enabled true",
                 "{:health-check-defaults {:type :http}} | settings.health-check-defaults: a check by these never runs: write :health-check-enabled true under :settings, or give the proxy a :health-check",
             })
-    void a_section_without_the_enabled_key_causes_a_warning(String settings, String warning) {
+    void a_settings_section_that_omits_the_key_enabled_causes_a_warning(String settings, String warning) {
         assertThat(ConfigFile.read("{:proxies []\n :settings " + settings + "}", "web.edn")
                         .warnings())
                 .containsExactly("web.edn:2: " + warning);

@@ -154,7 +154,7 @@ class SetupTest {
         "2001:db8::10, 192.0.2.21:8443, 192.0.2.81, 192.0.2.81/32 dev eth0",
         "192.0.2.10, [2001:db8:1::1]:8443, 2001:db8:1::81, 2001:db8:1::81/128 dev eth1"
     })
-    void a_full_nat_pair_with_backends_of_the_other_family_needs_a_source_address_of_that_family(
+    void a_full_nat_pair_needs_a_source_address_in_the_backends_ip_version_if_the_VIP_has_another(
             String vip, String target, String source, String moved) throws IOException {
         assertThatThrownBy(() -> Setup.of(fullNatPair(List.of(vip), target), new FirstHost()))
                 .hasMessageEndingWith("with --source-address");
@@ -343,7 +343,7 @@ class SetupTest {
     }
 
     @Test
-    void the_service_adds_an_already_assigned_address_only_if_an_earlier_setup_added_it() {
+    void an_address_already_on_the_host_is_added_at_startup_only_if_an_earlier_setup_added_it() {
         Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))

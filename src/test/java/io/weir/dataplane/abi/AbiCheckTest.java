@@ -74,7 +74,7 @@ class AbiCheckTest {
     }
 
     @Test
-    void every_struct_and_field_that_is_used_is_in_the_object() {
+    void every_struct_and_field_that_java_uses_exists_in_the_compiled_bpf_object() {
         assertThat(SUBJECTS.stream().flatMap(subject -> Arrays.stream(subject.getDeclaredClasses())))
                 .isNotEmpty()
                 .allSatisfy(struct -> assertThat(value(struct, "LAYOUT")).isInstanceOf(Layout.class));
@@ -184,8 +184,8 @@ class AbiCheckTest {
     }
 
     /**
-     * Versions with the same ABI hash share the pinned maps. The hash does not cover the service flags, so it would not
-     * reveal that a flag has moved to another bit.
+     * Versions with the same ABI hash share the pinned maps, so they must agree on the bit of each service flag. The
+     * hash does not cover these flags, so this test checks them.
      */
     @Test
     void released_service_flags_keep_their_bits() {

@@ -45,14 +45,14 @@ class HostLinksTest {
     }
 
     @Test
-    void a_nic_is_flagged_as_stripping_vlan_tags_only_if_it_does_and_has_vlan_devices() {
+    void a_nic_gets_the_tag_stripping_flag_only_if_it_strips_vlan_tags_and_has_vlan_devices() {
         assertThat(host(_ -> true).flags(CARD) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
         assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();
         assertThat(host(_ -> false).flags(CARD) & LINK_UNTAGS).isZero();
     }
 
     @Test
-    void the_tag_stripping_flag_is_set_on_the_bond_members_below_a_vlan_in_the_same_namespace() {
+    void a_vlan_device_on_a_bond_sets_the_tag_stripping_flag_on_the_bond_and_its_members() {
         NetworkLink onBond = link(10, "bond0.7", "vlan", 11, BOND.index(), 0);
         NetworkLink elsewhere = link(10, "eth9.7", "vlan", 15, 0, 0);
         assertThat(untagging(onBond)).containsExactlyInAnyOrder(MEMBER, OTHER_MEMBER, BOND);

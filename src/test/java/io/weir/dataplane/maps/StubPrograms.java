@@ -6,12 +6,15 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * BPF objects for tests in which no packet reaches the programs. The TC and XDP programs, which take the verifier
- * seconds, are replaced by stubs that pass every packet. The maps and all other programs are the shipped ones.
+ * BPF objects for tests in which no packet reaches the programs. Verifying the real TC and XDP programs takes seconds,
+ * so they are replaced by stubs that pass every packet. The maps and all other programs are the real ones.
  */
 public final class StubPrograms {
 
-    /** Each stub uses a map, so that a leaked stub keeps that map alive. libbpf loads a "?" section only on request. */
+    /**
+     * Each stub refers to a map, so that a test can detect a leaked stub by the map that it keeps alive. A "?" before a
+     * section name tells libbpf to load the program only on request.
+     */
     private static final byte[] STUBS = Clang.object("""
             #include <linux/pkt_cls.h>
             #include "abi/diagnosis_maps.h"

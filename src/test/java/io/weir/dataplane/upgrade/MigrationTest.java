@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 @KernelTest
 class MigrationTest {
 
-    /** An expiry map whose flow count is at a different offset than today. */
+    /** An expiry map whose flow count is at a different offset than in the current version. */
     private static final String EARLIER = """
             #include <linux/bpf.h>
             #include <bpf/bpf_helpers.h>

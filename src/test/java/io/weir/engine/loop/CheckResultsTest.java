@@ -105,7 +105,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_proxy_in_reject_mode_waits_for_a_local_check_even_if_peers_report_a_healthy_target() {
+    void a_proxy_that_requires_a_healthy_target_waits_for_a_local_check_even_if_peers_report_one() {
         rig.apply(CHECKED, "web: eth0 80 reject" + TWO);
         assertThat(weights()).containsExactly(0, 0);
 
@@ -211,7 +211,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_proxy_keeps_using_its_targets_if_peers_report_all_down_but_local_checks_have_not_failed() {
+    void a_proxy_keeps_using_its_targets_if_only_peers_report_that_all_of_them_are_down() {
         healthy("web: eth0 80 reject" + TWO);
 
         reported(1, false, 1);
@@ -274,7 +274,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void saved_target_state_is_not_lost_if_the_first_configuration_arrives_at_the_same_time() {
+    void target_state_restored_at_startup_is_kept_if_it_arrives_together_with_the_first_configuration() {
         Engine[] engine = new Engine[1];
         Dataplane interrupted = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {

@@ -119,8 +119,8 @@ class ConvergenceTest {
     }
 
     /**
-     * Applies random events to an engine. It also computes, without the engine, which targets a connection may be sent
-     * to, and checks the data path against them after every write.
+     * Applies random events to an engine, and independently computes the targets that a connection may be sent to.
+     * After every write, it checks that the data path selects only those targets.
      */
     private static final class History {
         private final Rig rig = new Rig();

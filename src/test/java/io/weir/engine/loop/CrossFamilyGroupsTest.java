@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests which targets the lookup tables of IPv4 and IPv6 clients have in full NAT. */
+/** Tests which targets are in the lookup tables for IPv4 clients and for IPv6 clients in full NAT mode. */
 class CrossFamilyGroupsTest {
 
     private static final String V4 = "10.0.0.1";
@@ -35,7 +35,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void a_family_without_targets_gets_the_table_of_the_other_family_only_with_the_key() {
+    void ipv6_clients_use_ipv4_targets_only_if_the_cross_family_option_is_set() {
         String web = "web: eth0 80 tcp -> 10.0.0.1:80*70 10.0.0.2:80*30";
         apply(web, Optional.empty());
         assertThat(hosts(Family.V6)).isEmpty();
@@ -49,14 +49,14 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void an_ipv4_VIP_with_only_ipv6_targets_needs_no_key() {
+    void an_ipv4_VIP_with_only_ipv6_targets_works_without_the_cross_family_option() {
         apply("web: eth0 10.9.0.1 80 tcp -> [2001:db8::1]:80", Optional.empty());
 
         assertThat(hosts(Family.V4)).containsOnly(V6);
     }
 
     @Test
-    void clients_stay_in_their_family_if_it_has_a_target_even_while_that_target_is_down() {
+    void ipv6_clients_do_not_fall_back_to_ipv4_targets_while_their_ipv6_target_is_down() {
         apply("web: eth0 80 tcp reject -> 10.0.0.1:80 [2001:db8::1]:80", Optional.of(true));
         assertThat(hosts(Family.V6)).containsOnly(V6);
 
@@ -66,7 +66,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void a_failed_target_leaves_the_tables_of_both_families() {
+    void a_failed_target_is_removed_from_both_the_ipv4_and_the_ipv6_lookup_table() {
         apply("web: eth0 80 tcp -> 10.0.0.1:80 10.0.0.2:80", Optional.of(true));
         rig.submit(new Event.ForceHealth("web", Endpoint.of("10.0.0.2", 80), Optional.of(false)));
 
@@ -74,7 +74,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void the_targets_of_each_group_decide_whether_its_clients_are_translated() {
+    void ipv4_ipv6_translation_is_decided_separately_for_each_target_group() {
         apply("web: eth0 80 tcp -> 10.0.0.1:80 [2001:db8::1]:80; 2001:db8:c::/48 -> 10.0.0.9:80", Optional.of(true));
 
         assertThat(hosts(Family.V6)).containsOnly(V6);
@@ -83,7 +83,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void translation_to_a_host_name_ends_when_the_name_gets_an_address_of_the_clients_family() {
+    void ipv6_clients_stop_using_the_ipv4_address_of_a_host_name_once_it_has_an_ipv6_address() {
         resolve(V4);
         apply("web: eth0 80 tcp -> app.example:80", Optional.of(true));
         assertThat(hosts(Family.V6)).containsOnly(V4);
@@ -93,7 +93,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void lo_is_attached_for_the_replies_of_a_loopback_target_only_with_translation() {
+    void a_loopback_target_makes_the_data_path_attach_to_lo_only_if_ipv4_ipv6_translation_is_on() {
         rig.links("lo=1 eth0=2");
         rig.tell(new Event.PathsChanged(Map.of()));
         String web = "web: eth0 80 tcp -> 127.0.0.1:8080";

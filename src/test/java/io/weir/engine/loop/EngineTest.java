@@ -179,7 +179,7 @@ class EngineTest {
     }
 
     @Test
-    void a_program_whose_attach_succeeded_but_reported_an_error_is_detached_when_no_longer_needed() {
+    void an_unneeded_program_is_detached_even_if_attaching_it_had_wrongly_reported_an_error() {
         rig.links("eth0=2 eth1=3");
         rig.apply(WEB);
         rig.dataplane.lies = write -> write instanceof Write.Attach;
@@ -234,7 +234,7 @@ class EngineTest {
     }
 
     @Test
-    void an_idle_iteration_publishes_no_snapshot() {
+    void an_idle_iteration_of_the_event_loop_publishes_no_new_status_snapshot() {
         rig.links("eth0=2");
         rig.apply(WEB);
         Snapshot before = rig.engine.snapshot();

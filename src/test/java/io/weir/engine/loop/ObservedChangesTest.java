@@ -22,7 +22,7 @@ class ObservedChangesTest {
     private final Proxy named = ProxyText.proxy("api: eth0 81 -> api.example:8080");
 
     @Test
-    void unchanged_observations_affect_no_proxy() {
+    void no_proxy_is_affected_if_interfaces_and_dns_results_are_unchanged() {
         ObservedChanges difference =
                 since(BEFORE.withLinks(Map.of("eth0", new Event.Link(2))).withNames(BEFORE.names()));
 

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Replacing the whole configuration writes only the differences, and either all of them or none. */
+/** Tests that replacing the whole configuration writes only the differences, and is atomic. */
 class ReplaceTest {
 
     private static final String WEB =

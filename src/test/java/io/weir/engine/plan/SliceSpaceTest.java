@@ -39,7 +39,7 @@ class SliceSpaceTest {
     }
 
     @Test
-    void the_largest_allowed_table_shrinks_as_the_array_fills_up() {
+    void the_maximum_lookup_table_size_shrinks_as_the_shared_array_fills_up() {
         space.take(new Slice(0, SliceSpace.CAPACITY / 2));
 
         assertThat(space.allows(4099)).isFalse();
