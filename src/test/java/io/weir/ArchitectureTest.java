@@ -134,7 +134,9 @@ class ArchitectureTest {
                 .containsExactlyInAnyOrder("Cluster", "Connections");
     }
 
-    /** Both predicates take the name of a class. */
+    /**
+     * Asserts that the classes matching {@code users} refer only to classes matching {@code allowed}, by class name.
+     */
     private static void assertUsesOnly(Predicate<String> users, Predicate<String> allowed) {
         List<CompiledClass> checked =
                 WEIR.stream().filter(type -> users.test(type.name())).toList();
@@ -146,7 +148,10 @@ class ArchitectureTest {
                 .isEmpty();
     }
 
-    /** Removes packages that use none of the remaining ones, or that none of them uses. Only cycles can remain. */
+    /**
+     * Repeatedly removes each package that has no incoming or no outgoing dependency. Any remaining packages are on a
+     * dependency cycle, or between two cycles.
+     */
     private static void assertNoCycle(UnaryOperator<String> packageOfClass) {
         Map<String, Set<String>> uses = new HashMap<>();
         for (CompiledClass type : WEIR) {

@@ -75,7 +75,7 @@ final class DataPathArchitectureTest {
                 .filter(file -> file.endsWith(".h") && !ONLY_AT_XDP.contains(file))
                 .toList();
         assertThat(headers).contains("balance.h", "hook/tc.h");
-        // A header that another header includes before anything else is compiled alone as the start of that header.
+        // If header A starts by including header B, then compiling A also proves that B compiles alone. So skip B.
         List<String> leading = headers.stream()
                 .flatMap(header -> found(LEADING_INCLUDE, SOURCES.get(header)))
                 .toList();
@@ -94,7 +94,7 @@ final class DataPathArchitectureTest {
     }
 
     @Test
-    void no_header_includes_itself_through_others() {
+    void header_includes_form_no_cycle() {
         assertThat(reachedFrom("balance.h", new TreeSet<>())).contains("abi/base.h");
         assertThat(SOURCES.keySet())
                 .filteredOn(file -> reachedFrom(file, new TreeSet<>()).contains(file))

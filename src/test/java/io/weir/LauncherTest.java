@@ -39,7 +39,7 @@ class LauncherTest {
     }
 
     @Test
-    void a_selection_is_refused_if_maven_would_skip_its_nested_tests() throws Exception {
+    void a_list_of_test_names_is_refused_if_maven_would_skip_nested_test_classes() throws Exception {
         Ended ended = run(List.of("./weir", "test", "SharedNodeTest", "CliTest#any"));
         assertThat(ended.status()).as(ended.output()).isEqualTo(2);
         assertThat(ended.output()).startsWith("weir: test: run 'SharedNodeTest' by itself");

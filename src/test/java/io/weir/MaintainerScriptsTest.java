@@ -179,7 +179,7 @@ class MaintainerScriptsTest {
     }
 
     @Test
-    void a_package_with_a_bad_configuration_can_be_removed() throws Exception {
+    void the_package_can_be_removed_even_if_the_configuration_is_invalid() throws Exception {
         command("weir", NOTE + "[ $# = 3 ] || exit 2\n");
         assertThat(run("prerm", Map.of("STATE", "inactive"), "remove")).isZero();
         assertThat(Files.readAllLines(calls)).last().asString().startsWith("weir detach --pin-path ");

@@ -44,7 +44,7 @@ class ProgramApiTest {
     }
 
     @Test
-    void the_default_subscribe_routes_method_throws_an_unsupported_error() {
+    void the_default_implementation_of_subscribeRoutes_throws_unsupported() {
         Proxies earlier = (Proxies) Proxy.newProxyInstance(
                 Proxies.class.getClassLoader(), new Class<?>[] {Proxies.class}, InvocationHandler::invokeDefault);
 

@@ -22,7 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests starting and stopping Weir as a separate process, including the error messages. The process has only the
- * capabilities that it needs. The second process takes over the data path of the first.
+ * capabilities that it needs. The tests run in order, and one test's process takes over the data path that an earlier
+ * one left.
  */
 @Tag("lab")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -109,7 +110,7 @@ class ProgramLabTest {
     }
 
     @Test
-    void the_error_for_unreadable_pins_suggests_chown() throws Exception {
+    void the_error_for_an_unreadable_bpf_pin_directory_suggests_chown() throws Exception {
         Path pins = BPF.resolve("unreadable");
         Path set = Files.createDirectories(pins.resolve("0123456789ab"));
         Files.setPosixFilePermissions(set, Set.of());

@@ -57,7 +57,7 @@ class RefusedReloadTest extends ReloadFixture {
                 "settings.dns-cache-path  | :dns-cache-path \"/var/cache/names\"",
                 "settings.admin-api.enabled | :admin-api {:enabled true}"
             })
-    void a_setting_that_needs_a_restart_is_named_and_the_whole_reload_is_refused(String path, String setting) {
+    void a_reload_is_refused_with_the_settings_name_if_a_changed_setting_needs_a_restart(String path, String setting) {
         write(WEB, ":udp-timeout-sec 20 " + setting);
 
         assertThatThrownBy(this::reload)
@@ -69,7 +69,7 @@ class RefusedReloadTest extends ReloadFixture {
     }
 
     @Test
-    void a_new_unresolvable_host_name_is_refused_with_its_line() {
+    void a_new_unresolvable_host_name_is_refused_with_its_line_number() {
         write(WEB + """
                 {:name "named" :listen {:interfaces ["eth0"] :port 81}
                  :default-target {:host "nowhere.example" :port 80}}""", "");
@@ -129,7 +129,7 @@ class RefusedReloadTest extends ReloadFixture {
     }
 
     @Test
-    void the_last_reload_gauge_reports_a_refused_file_but_not_a_refused_api_request() {
+    void the_reload_success_metric_drops_to_0_for_an_invalid_file_but_not_for_an_invalid_api_request() {
         AdminReload admin = new AdminReload(reload, new ConfigSource(file, false, UnaryOperator.identity()));
 
         assertThatThrownBy(() -> admin.sent(Map.of("proxies", 5), false)).isInstanceOf(HttpError.class);

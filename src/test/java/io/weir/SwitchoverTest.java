@@ -144,7 +144,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void the_seed_list_contains_both_hosts_and_never_a_vip() throws IOException {
+    void setup_lists_both_hosts_as_cluster_seeds_and_never_a_vip() throws IOException {
         switchOver("--peer", "192.0.2.252", "--shared");
         assertThat(etc.resolve("weir/weir.edn"))
                 .content()
@@ -179,7 +179,7 @@ class SwitchoverTest {
     }
 
     @Test
-    void setup_warns_about_risks_of_an_imported_configuration_but_not_of_one_fetched_by_joining() throws IOException {
+    void setup_warns_about_risks_when_importing_a_configuration_but_not_when_joining_a_cluster() throws IOException {
         services = with(
                 "risksOnHost",
                 arguments -> ((Desired) arguments[0])
@@ -342,7 +342,7 @@ class SwitchoverTest {
         };
     }
 
-    /** keepalived's warnings, without line numbers because setup moves the lines. */
+    /** Returns keepalived's warnings about its configuration, without line numbers, which setup changes. */
     private List<String> complaints() {
         return Run.shell("keepalived --config-test -f " + keepalived + " 2>&1 || true")
                 .lines()

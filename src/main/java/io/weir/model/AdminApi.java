@@ -8,8 +8,7 @@ import java.util.Optional;
  * The settings of the admin API.
  *
  * @param enabled whether the API is served
- * @param bind the address to listen on, which must be a loopback address unless there is a key
- * @param port the port to listen on
+ * @param bind the address to listen on, which must be a loopback address unless an API key is set
  * @param apiKey the key that callers must send, at least 8 characters
  * @param apiKeyFile a file with the key, instead of {@code apiKey}
  * @param readOnlyKeyFile a file with a key that only allows reading

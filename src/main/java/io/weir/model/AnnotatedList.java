@@ -8,19 +8,20 @@ import java.util.Map;
 import java.util.RandomAccess;
 
 /**
- * An immutable list with attached values, called notes. Records of the public API keep new fields in notes.
+ * An immutable list that carries extra values, called notes. Records of the public API store new fields as notes.
  *
  * <p>Adding a component to a released record would break record patterns in users' programs. Java records cannot have
- * other instance fields. So a field that is added later (a "hidden field") is attached to one of the record's lists:
+ * other instance fields. So a field that is added later (a "hidden field") is stored as a note of one of the record's
+ * lists:
  * <ul>
- * <li>{@link Proxy}: its options, on the SNI routes
- * <li>{@link Listen}: further VIPs and {@code isLocal}, on the interfaces
- * <li>{@link Group}: the options of targets, on the targets
- * <li>{@link HealthCheck}: its options, on the expected codes
- * <li>{@link Cluster} and {@link Settings}: newer settings, on the cluster's seeds
- * <li>{@link BgpStatus}: its source prefixes, on the VIPs
- * <li>{@code Probe}: its proxy, on the check's expected codes
- * <li>{@code Connections.Page}: translated sources, on the connections
+ * <li>{@link Proxy}: its list of SNI routes carries its options
+ * <li>{@link Listen}: its list of interfaces carries the additional VIPs and {@code isLocal}
+ * <li>{@link Group}: its list of targets carries the targets' options
+ * <li>{@link HealthCheck}: its list of expected HTTP statuses carries its options
+ * <li>{@link Cluster} and {@link Settings}: the list of cluster seeds carries the newer settings
+ * <li>{@link BgpStatus}: its list of VIPs carries the source prefixes
+ * <li>{@code Probe}: the check's list of expected HTTP statuses carries the proxy
+ * <li>{@code Connections.Page}: its list of connections carries their source addresses after NAT
  * </ul>
  *
  * <p>Calling such a record's constructor with a different list loses the hidden fields, so copy it only with its {@code
@@ -30,7 +31,7 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /** The values (notes) attached to this list. The key of a note is that note's default value. */
+    /** The extra values (notes) that this list carries. Each note is stored with its default value as the key. */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {

@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The VIPs and source prefixes that a node announces by BGP, and its BGP sessions. The prefixes are a hidden field
- * (see {@link AnnotatedList}).
+ * The VIPs and source prefixes that a node announces by BGP, and its BGP sessions. Source prefixes cover the source NAT
+ * addresses. They are stored with the list of VIPs (see {@link AnnotatedList}).
  *
  * @param trouble the error, if the sessions cannot be queried or the VIPs cannot be passed to BIRD
  */
@@ -51,7 +51,7 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
     }
 
     /**
-     * A source network, or the host route of one of this node's source addresses in it.
+     * A prefix for replies to source NAT addresses: a network that all nodes announce, or this node's host route in it.
      *
      * @param withheld the reason why the prefix is not announced; empty if it is announced
      */

@@ -21,8 +21,8 @@ public final class BoundTargets {
     }
 
     /**
-     * Reports two errors of link-local targets: the target's interface is missing from both the listeners and an
-     * explicit {@code :reply-interfaces}, or another target has the same address and port on a different interface.
+     * Reports a link-local target if {@code :reply-interfaces} is set, but neither that setting nor a listener names
+     * the target's interface. Also reports a target that differs from another one only in its interface.
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> caught = new HashSet<>(settings.replyInterfaces().orElse(List.of()));

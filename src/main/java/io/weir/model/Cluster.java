@@ -144,7 +144,7 @@ public record Cluster(
         }
     }
 
-    /** Whether the bind address is configured or detected. {@link AnnotatedList} stores this with the seed list. */
+    /** Whether the bind address is configured or detected. Stored with the seed list (see {@link AnnotatedList}). */
     private enum Binding {
         AS_WRITTEN,
         AUTO

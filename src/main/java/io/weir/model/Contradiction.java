@@ -72,7 +72,7 @@ public sealed interface Contradiction {
         }
     }
 
-    /** A target lacks a port. It needs one if its listener has a single port, or if it has a health check. */
+    /** A target has no port, but needs a port because its listener has only one port or it has a health check. */
     record NoPort(int proxy, Destination target, Why why) implements Contradiction {
 
         public enum Why {

@@ -29,7 +29,7 @@ public record ControlPlane(
      * The settings of health checks.
      *
      * @param enabled whether targets are checked at all
-     * @param defaults the default values for a target's own check
+     * @param defaults the values for any check settings that a target does not specify
      * @param recoveryStep the duration of each slow-start step (25, 50 and 75 % of the weight) after a target recovers
      */
     public record HealthChecks(boolean enabled, HealthCheck defaults, Duration recoveryStep) {

@@ -6,7 +6,6 @@ import java.util.regex.Pattern;
 /**
  * The address and port of a target.
  *
- * @param address the IP address
  * @param zone the interface of a link-local address; empty for other addresses
  * @param port 1 to 65535, or 0 for the port that the client connected to: see {@link #withoutPort}
  */
@@ -14,7 +13,7 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
 
     private static final Pattern PORT = Pattern.compile("0|[1-9][0-9]{0,4}");
 
-    /** How port 0 is written. A target with port 0 gets each connection on the port that the client connected to. */
+    /** The text for port 0. A target with port 0 gets each connection on the port that the client connected to. */
     static final String ANY_PORT = "any";
 
     public Endpoint {

@@ -11,7 +11,7 @@ public record Group(List<Target> targets) {
 
     public static final int MAX_TARGETS = 1024;
 
-    /** Weights are relative, but in a group of up to this size the user may have meant them as percentages. */
+    /** The largest group in which users may mean the weights as percentages. Weir treats all weights as relative. */
     public static final int MAX_PERCENT_TARGETS = 8;
 
     public Group {
@@ -21,7 +21,7 @@ public record Group(List<Target> targets) {
         }
     }
 
-    /** Creates a group with options for some targets. {@link AnnotatedList} stores the options with the target list. */
+    /** Creates a group with options for some targets, which are stored with the list (see {@link AnnotatedList}). */
     public Group(List<Target> targets, Map<Destination, TargetOptions> options) {
         this(AnnotatedList.of(targets, withoutDefaults(options), Map.of()));
     }
@@ -43,12 +43,12 @@ public record Group(List<Target> targets) {
                 : options().getOrDefault(target.destination(), TargetOptions.NONE);
     }
 
-    /** Returns the optional targets. A node starts or applies a configuration even if their names do not resolve. */
+    /** Returns the optional targets, whose host names need not resolve for a start or a reload to succeed. */
     public Set<Destination> optional() {
         return AnnotatedList.note(targets, Set.of());
     }
 
-    /** Returns a copy with these targets {@link #optional()}. IP addresses and targets of other groups are ignored. */
+    /** Returns a copy with these targets marked optional. Only this group's targets with a host name can be marked. */
     public Group withOptional(Set<Destination> optional) {
         Set<Destination> own = targets.stream()
                 .map(Target::destination)

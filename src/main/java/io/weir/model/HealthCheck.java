@@ -8,7 +8,6 @@ import java.util.stream.Collectors;
 /**
  * The settings of a health check.
  *
- * @param type the kind of check
  * @param path the path of the HTTP request
  * @param interval the time between two checks
  * @param timeout the time limit of one check; it may exceed the interval, and the checks of a target never overlap
@@ -92,9 +91,8 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a copy with new expected HTTP statuses. The {@link #options()} are stored inside that list (see
-     * {@link AnnotatedList}). The copy takes them from {@code codes} if it is such a list, and otherwise from this
-     * check.
+     * Returns a copy with new expected HTTP statuses. If {@code codes} is an {@link AnnotatedList}, the copy takes its
+     * {@link #options()} from that list. Otherwise the copy keeps this check's options.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));
@@ -115,7 +113,7 @@ public record HealthCheck(
 
     /**
      * Returns a text that identifies this check and is the same in every process. Default {@link CheckOptions} are left
-     * out, so that the text matches that of Weir versions without them.
+     * out, so that the text is the same as in older Weir versions, which had no check options.
      */
     public String identity() {
         return withCodes(expectedCodes.stream().sorted().toList()).values().stream()

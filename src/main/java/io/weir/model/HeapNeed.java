@@ -21,7 +21,7 @@ public final class HeapNeed {
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** The heap bytes for a target that has its own health check, which a reload serializes with inherited values. */
+    /** The heap bytes for a target's own health check. A reload serializes the check with all inherited defaults. */
     private static final long OWN_CHECK = 2_500;
 
     /** The heap bytes for one resolved address, regardless of how many targets use the host name. */

@@ -42,7 +42,10 @@ final class Idna {
         };
     }
 
-    /** Approximates Unicode case folding: upper case, then lower case. Keeps the dotless ı; upper-cases Cherokee. */
+    /**
+     * Approximates Unicode case folding by converting to upper case and then to lower case. As in real case folding,
+     * the dotless ı stays unchanged, and Cherokee letters become upper case.
+     */
     private static String folded(int character) {
         if (character == 'ı') {
             return "ı";

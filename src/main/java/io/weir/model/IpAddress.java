@@ -10,7 +10,6 @@ import java.util.regex.Pattern;
 /**
  * An IPv4 or IPv6 address.
  *
- * @param family the address family
  * @param high the upper 64 bits of an IPv6 address; zero for IPv4
  * @param low the lower 64 bits of an IPv6 address, or the 32 bits of an IPv4 address
  */
@@ -58,7 +57,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
             throw new IllegalArgumentException("'" + text + "' is no IP address", notLiteral);
         }
         if (colons && address.family == Family.V4) {
-            // The JDK parsed an IPv4-mapped address (::ffff:a.b.c.d) as IPv4. Refuse it: in a packet it is IPv6.
+            // The JDK converts ::ffff:a.b.c.d to IPv4, but on the wire it is an IPv6 address, so refuse it.
             throw new AdvisingException("'" + text + "' is an IPv4-mapped address: write '" + address + "'");
         }
         return address;

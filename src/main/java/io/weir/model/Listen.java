@@ -43,7 +43,7 @@ public record Listen(
         this(interfaces, List.of(PortRange.of(port)), address, protocols);
     }
 
-    /** Extra fields. They are stored in the {@link AnnotatedList} of interfaces, to keep the record's API stable. */
+    /** Fields that are stored with the interface list, because new record components would break users' code. */
     private record Hidden(List<IpAddress> furtherAddresses, boolean isLocal) {
         static final Hidden NONE = new Hidden(List.of(), false);
     }

@@ -63,6 +63,6 @@ public record Outage(Kind kind, String subject, String text, boolean unready) {
         this(kind, subject, text, false);
     }
 
-    /** An outage, and how long it has lasted. */
+    /** A current problem, and how long it has lasted. */
     public record Ongoing(Outage outage, Duration since) {}
 }

@@ -20,7 +20,7 @@ public final class PoolRules {
     private final Set<List<Optional<Prefixes>>> lists = new HashSet<>();
     private int prefixes;
 
-    /** A violated rule. {@code key} is the proxy's configuration key that caused it. */
+    /** A violated rule. {@code key} is the configuration key of the proxy option that violates the rule. */
     public record Violation(String key, String text) {}
 
     public PoolRules(Settings settings) {

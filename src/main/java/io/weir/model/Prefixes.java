@@ -34,7 +34,7 @@ public final class Prefixes {
         return new Prefixes(all, Optional.of(file), checksum(all), true);
     }
 
-    /** Creates a placeholder that only names a prefix file. The node fills in the prefixes that it loaded earlier. */
+    /** Creates a placeholder with only a file's path and checksum. The node later fills in its loaded copy. */
     public static Prefixes unread(Path file, long checksum) {
         return new Prefixes(List.of(), Optional.of(file), checksum, false);
     }

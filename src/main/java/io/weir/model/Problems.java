@@ -9,7 +9,7 @@ public final class Problems {
 
     private Problems() {}
 
-    /** Returns the error to show. Prefers "unknown key", because one typo causes both that and "missing key". */
+    /** Returns the error to show. Prefers "unknown key", because a misspelt key also causes a "missing key" error. */
     public static String foremost(List<String> lines) {
         return lines.stream()
                 .filter(line -> line.contains(UNKNOWN_KEY))

@@ -168,8 +168,8 @@ public record Proxy(
     }
 
     /**
-     * Whether full NAT translates between IPv4 and IPv6. Without {@link ProxyOption#CROSS_FAMILY}, it does if the
-     * default group has no target in the family of one of the VIPs. A host name counts as a target of both families.
+     * Whether full NAT translates between IPv4 and IPv6. If {@link ProxyOption#CROSS_FAMILY} is not set, this is true
+     * if the default group has no target in some VIP's address family. A host name counts for both families.
      */
     public boolean crossesFamilies() {
         return option(ProxyOption.MODE) == Mode.FULL_NAT
@@ -241,7 +241,7 @@ public record Proxy(
                 .map(Destination.Named.class::cast);
     }
 
-    /** Returns the targets that are configured by IP address, not by host name. One can occur several times. */
+    /** Returns the targets that are configured by IP address, not by host name. The result may have duplicates. */
     public Stream<Endpoint> fixedEndpoints() {
         return targets()
                 .filter(target -> target.destination() instanceof Destination.Fixed)

@@ -39,8 +39,8 @@ public final class ProxyOption<T> {
     public static final ProxyOption<Boolean> HAIRPIN = new ProxyOption<>("hairpin", false);
 
     /**
-     * In {@link Mode#FULL_NAT}, whether a client whose address family has no target goes to the targets of the other
-     * family. If empty, {@link Proxy#crossesFamilies} decides.
+     * In {@link Mode#FULL_NAT}, whether IPv4 clients use IPv6 targets if there is no IPv4 target, and vice versa. If
+     * empty, {@link Proxy#crossesFamilies} decides.
      */
     public static final ProxyOption<Optional<Boolean>> CROSS_FAMILY =
             new ProxyOption<>("crossFamily", Optional.empty());
@@ -89,7 +89,7 @@ public final class ProxyOption<T> {
 
     public static final ProxyOption<UseBackups> USE_BACKUPS = new ProxyOption<>("useBackups", UseBackups.FIRST);
 
-    /** Whether a recovered target takes its traffic back from a backup. If false, an operator must undrain it. */
+    /** Whether a recovered target takes its traffic back from a backup automatically, without {@code weir undrain}. */
     public static final ProxyOption<Boolean> FAILBACK = new ProxyOption<>("failback", true);
 
     /** The maximum for {@link #RETRIES}. The data path counts retries in four bits. */

@@ -69,7 +69,7 @@ public final class Rules {
             Proxy proxy = proxies.get(i);
             rules.name(i, proxy.name());
             if (!listenAsBefore) {
-                // A listener without :interfaces may use any interface, so check it on those of all other listeners.
+                // A listener without :interfaces may use any interface, so check it on every configured interface.
                 rules.listeners(
                         i,
                         proxy.listen(),
@@ -237,7 +237,7 @@ public final class Rules {
                         || endpoint.address().family() == clients);
     }
 
-    /** Returns the sum of the weights if it should be 100 but is not. Small groups' weights are percentages. */
+    /** Returns the sum of a small group's weights, which may be meant as percentages; empty if the sum is 100. */
     public static OptionalInt wrongSum(List<Integer> weights) {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();
         boolean percent = weights.size() > 1 && weights.size() <= Group.MAX_PERCENT_TARGETS;

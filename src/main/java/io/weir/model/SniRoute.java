@@ -3,8 +3,7 @@ package io.weir.model;
 /**
  * A route for TLS clients that ask for a server name.
  *
- * @param hostname the server name, stored {@link #normalised}; {@code *.example.com} matches one label
- * @param group the route's targets
+ * @param hostname the server name in {@link #normalised} form; the * in {@code *.example.com} matches one label
  * @param sessionPersistence whether the client's address alone chooses the target
  */
 public record SniRoute(String hostname, Group group, boolean sessionPersistence) {

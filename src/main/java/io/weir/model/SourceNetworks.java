@@ -9,7 +9,7 @@ import java.util.Set;
 /** The rules for {@link Settings#sourceNetworks}. */
 public final class SourceNetworks {
 
-    /** A shorter prefix is most likely a typo, and announcing it would attract the traffic of many other hosts. */
+    /** The shortest allowed prefix. A shorter one is probably a typo, and would attract other hosts' traffic by BGP. */
     private static final int SHORTEST_V4 = 16;
 
     private static final int SHORTEST_V6 = 48;
@@ -17,9 +17,8 @@ public final class SourceNetworks {
     private SourceNetworks() {}
 
     /**
-     * Returns a warning if a proxy's connections from this source address can be lost in a BGP cluster. They are safe
-     * only if the address belongs to a single node, and replies to the address reach the other nodes when that node
-     * fails.
+     * Returns a warning if connections that use this source NAT address can break in a BGP cluster. They are safe only
+     * if exactly one node uses the address, and routers send the replies to another node when that node fails.
      */
     public static Optional<String> risk(IpAddress address, Proxy proxy, Settings settings) {
         if (proxy.sourceAddresses(settings).stream().noneMatch(listed -> listed.family() == address.family())) {

@@ -4,7 +4,6 @@ package io.weir.model;
  * A route that selects clients by their address.
  *
  * @param source a prefix, or a host name that is resolved when the configuration is loaded
- * @param group the route's targets
  * @param sessionPersistence whether the client's address alone chooses the target
  */
 public record SourceRoute(Source source, Group group, boolean sessionPersistence) {

@@ -11,9 +11,7 @@ import java.util.stream.Collectors;
 /** Suggests the most similar known word. */
 public final class Spelling {
 
-    /**
-     * The number of leading characters to compare. Every real key is shorter; the limit bounds the cost of long input.
-     */
+    /** Only this many leading characters are compared, to limit the cost. Every configuration key is shorter. */
     private static final int MAX_COMPARED = 64;
 
     private static final Map<String, String> SYNONYMS = Map.ofEntries(

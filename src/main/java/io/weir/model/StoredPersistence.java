@@ -24,9 +24,7 @@ public record StoredPersistence(Duration timeout, int prefixV4, int prefixV6, Op
         }
     }
 
-    /**
-     * Returns the id under which a proxy's clients are stored in the persistence table. All nodes compute the same id.
-     */
+    /** Returns the ID under which the persistence table stores a proxy's clients. All nodes compute the same ID. */
     public int groupNumber(String proxy) {
         return (int) Hashes.crc32(group.orElse(proxy));
     }

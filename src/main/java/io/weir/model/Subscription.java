@@ -33,12 +33,7 @@ public final class Subscription<E> implements AutoCloseable {
         }
     }
 
-    /**
-     * Waits for the next event.
-     *
-     * @return empty if none came in time
-     * @throws InterruptedException if the thread was interrupted while it waited
-     */
+    /** Waits for the next event. Returns empty if no event arrives before the timeout. */
     public Optional<E> next(Duration timeout) throws InterruptedException {
         return Optional.ofNullable(waiting.poll(timeout.toNanos(), TimeUnit.NANOSECONDS));
     }

@@ -45,7 +45,7 @@ public final class Daemon implements Configurations, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
 
-    /** The engine counts as hung after this time. It normally runs every second, but busy CPUs delay kernel writes. */
+    /** The engine counts as hung if its one-second loop stalls this long. Busy CPUs can delay its BPF map updates. */
     private static final long ENGINE_STALL_MS = 20_000;
 
     private final Node node;
@@ -119,7 +119,7 @@ public final class Daemon implements Configurations, AutoCloseable {
                 () -> node.engine.now() - node.engine.lastTurn() < ENGINE_STALL_MS);
     }
 
-    /** Saves the allow and deny lists for the next start, unless they are stored in configuration revisions. */
+    /** Saves the allow and deny lists for the next start. With {@code :revisions true}, they are already stored. */
     private void saveClientLists() {
         configuration()
                 .filter(desired -> source.isPresent() && !desired.settings().revisions())

@@ -74,7 +74,7 @@ import java.util.stream.Collectors;
 
 /**
  * A running Weir instance. The constructor starts its components from top to bottom, and {@link #close} stops them in
- * reverse order. The other classes of this package access the components through the fields.
+ * reverse order. Other classes of this package read the fields that hold the components.
  */
 public final class Node implements AutoCloseable {
 
@@ -211,7 +211,8 @@ public final class Node implements AutoCloseable {
         requireListening();
         statistics.start();
 
-        // 5. Join the cluster. Resources close in reverse order, so add the cluster service again to close it early.
+        // 5. Join the cluster. Resources close in reverse order, so register the cluster service a second time. The
+        // node then leaves the cluster before the components above are closed.
         this.shared = resources.add(
                 new SharedConfiguration(own, stored, clusterService, local, probes::unresolved, counts),
                 SharedConfiguration::close);
@@ -254,7 +255,7 @@ public final class Node implements AutoCloseable {
         vips.listen(settings.control().vrrpNotifyFifo());
     }
 
-    /** Throws if no listener's interface could be attached. Ignores interfaces that the operator has detached. */
+    /** Throws if attaching failed on all listener interfaces. Ignores interfaces that the operator has detached. */
     private void requireListening() {
         Map<String, Boolean> overrides = engine.state().overrides();
         List<HookStatus> hooks = status().hooks().stream()

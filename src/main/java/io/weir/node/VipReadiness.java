@@ -31,14 +31,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether this node may hold the VIPs, and implements standby. keepalived reads the result from the {@link
- * ReadyFile}, and BIRD gets it from the {@link Announcer}.
+ * Decides whether this node may hold the VIPs. Also implements standby, in which the node hands its VIPs to a peer.
+ * keepalived reads the decision from the {@link ReadyFile}, and BIRD gets it from the {@link Announcer}.
  */
 final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** Timeout for entering standby. Covers the sync of a new peer and three of keepalived's readiness checks. */
+    /** The timeout for entering standby. It allows a new peer to sync, and keepalived to poll readiness three times. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -52,7 +52,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private volatile boolean isStandby;
 
-    /** True while this node asks if its peers can take over. Keeps two nodes from entering standby at once. */
+    /** True while this node asks its peers to take over, so that two nodes cannot enter standby at the same time. */
     private volatile boolean isLeaving;
 
     VipReadiness(Node node, Path pinPath) {

@@ -28,7 +28,7 @@ final class Apportionment {
             remainders[i] = scaled % sum;
             left -= shares[i];
         }
-        // A zero weight has remainder 0, so it gets no leftover unit: the nonzero remainders use up all of them.
+        // A zero weight never gets a leftover unit, because there are fewer such units than nonzero remainders.
         IntStream.range(0, weights.length)
                 .boxed()
                 .sorted((a, b) -> Long.compare(remainders[b], remainders[a])) // stable: ties keep their order

@@ -26,7 +26,7 @@ public record Backups(int minTargets, UseBackups use) {
 
         /**
          * Whether the target is available. Only a failure of this node's own health checks counts as unhealthy here. A
-         * peer's report or a missing first result must not trigger a failover to backups, which may be permanent.
+         * peer's report or a missing first result must not trigger a failover, which may never be undone.
          */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();

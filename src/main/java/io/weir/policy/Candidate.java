@@ -103,7 +103,7 @@ public record Candidate(
         return exclusions.stream().anyMatch(exclusion -> exclusion.cause() == cause);
     }
 
-    /** Whether the target is an unused backup or has weight 0. Its weight is not shared out to other targets. */
+    /** Whether the target is an unused backup or has weight 0. Other targets do not take over its weight. */
     boolean isSpare() {
         return has(Cause.BACKUP) || has(Cause.NO_WEIGHT);
     }

@@ -32,7 +32,7 @@ public sealed interface Circuit {
 
     Circuit CLOSED = new Closed(ErrorWindow.EMPTY);
 
-    /** How long to watch successful trial connections for an RST: 1 s for it to arrive, 1 s to poll the counters. */
+    /** How long to wait for an RST on trial connections: 1 s for the RST to arrive, plus 1 s to poll the counters. */
     long SETTLE_MS = 2000;
 
     /** The minimum wait for the results of trial connections. It is twice the default handshake timeout. */
@@ -139,7 +139,7 @@ public sealed interface Circuit {
         boolean rateCounts = total.concluded() >= breaker.minRequests();
         boolean tooMany = total.errors() >= breaker.errorThreshold()
                 && (!rateCounts || total.errorRate() >= breaker.errorRateThreshold());
-        // Open only on a new error: the rate also rises when old successes expire, even if the target has recovered.
+        // Open only on a new error. Without one, the error rate can still rise as old successes leave the window.
         if (!tooMany || sample.errors() == 0) {
             return Transition.stayed(new Closed(window));
         }

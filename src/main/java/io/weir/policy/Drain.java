@@ -110,7 +110,7 @@ public sealed interface Drain {
         };
     }
 
-    /** Whether Weir itself drained a failed target because of {@code :failback false}. This drain has no timeout. */
+    /** Whether this is the automatic drain of a failed target under {@code :failback false}. It has no timeout. */
     default boolean isFailover() {
         return withholdsWeight() && course().timeout().isZero();
     }

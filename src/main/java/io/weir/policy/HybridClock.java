@@ -5,9 +5,9 @@ import java.util.Optional;
 
 /**
  * A node's hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock, but never goes back. Received
- * timestamps advance it, unless they are far in the future, which indicates a wrong clock. To overwrite a target's
- * state that has such a future timestamp, {@link #after} returns a still later time without advancing this clock. A
- * wrong clock therefore affects only the states that carry its timestamps.
+ * timestamps advance it, unless they are far in the future, which indicates a wrong clock. A value with a far-future
+ * timestamp can still be overwritten: {@link #after} returns a later timestamp without advancing this clock. So a wrong
+ * clock affects only the values that it has stamped.
  *
  * @param time the last time that was sent or received
  */
@@ -36,7 +36,10 @@ public record HybridClock(HybridTime time) {
                 : this;
     }
 
-    /** Returns a timestamp for an update: the clock's time, or just after {@code known} if the clock is not ahead. */
+    /**
+     * Returns a timestamp for overwriting a value stamped {@code known}. It is the clock's time if that is later than
+     * {@code known}, and otherwise the next timestamp after {@code known}.
+     */
     public HybridTime after(Optional<HybridTime> known) {
         return known.filter(other -> other.compareTo(time) >= 0)
                 .map(other -> other.next(time.node()))

@@ -12,8 +12,8 @@ import java.util.stream.IntStream;
 /**
  * Weighted consistent hashing by Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load Balancer" (NSDI
  * 2016), section 3.4. Each target has its own permutation of the slots, and in each round takes the next free slots of
- * that permutation. Unlike in the paper, each target has a quota that is spread over the rounds, so its share is exact
- * to one slot.
+ * that permutation. Unlike in the paper, each target's number of slots (its quota) is computed in advance and spread
+ * over the rounds, so its share is exact to one slot.
  *
  * <p>This is a pure function of targets, weights and size, so every node of a cluster computes the same table.
  */
@@ -77,9 +77,7 @@ public final class Maglev {
         private final int[] skip;
         private final int[] slots;
 
-        /**
-         * A bitmap of the filled slots. It fits in the L1 cache, which speeds up the search for the last free slots.
-         */
+        /** A bitmap of the filled slots. It fits in the L1 cache, which speeds up the search for free slots. */
         private final long[] taken;
 
         Filling(int size, String[] names, int[] order) {

@@ -32,8 +32,8 @@ public sealed interface SharedFact {
     /**
      * The result of a node's health checks. When two results are merged, the later one wins.
      *
-     * @param upheld false if the node has withdrawn its "unhealthy" result because it no longer checks the target.
-     *     Another node that has a different result then reports it.
+     * @param upheld false if the node has withdrawn its "unhealthy" result because it no longer checks the target. Any
+     *     other node whose own check fails then reports the target as unhealthy again.
      * @param byHand whether an operator set the result. It stays in force until the checks change the target's status.
      */
     record Health(boolean healthy, String error, boolean upheld, boolean byHand, HybridTime at) implements SharedFact {
@@ -64,8 +64,9 @@ public sealed interface SharedFact {
     }
 
     /**
-     * The shared state of a circuit breaker. In a merge the higher epoch wins; if the epochs are equal, open wins. A
-     * node closes the circuit by incrementing the epoch that it knows, so it cannot undo an opening in a later epoch.
+     * The shared state of a circuit breaker. In a merge the higher epoch wins; if the epochs are equal, open wins. To
+     * close the circuit, a node increments the last epoch that it has seen. If another node has meanwhile opened the
+     * circuit in a later epoch, the circuit therefore stays open.
      *
      * @param epoch a counter that starts at 1 and increases each time the circuit closes
      * @param held whether the operator opened the circuit, in which case only the operator can close it

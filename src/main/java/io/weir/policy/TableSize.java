@@ -15,10 +15,10 @@ public final class TableSize {
 
     private static final int USUAL_MINIMUM = 4099;
 
-    /** The slots wanted for the target with the lowest weight. Rounding then changes its share by at most 0.5 %. */
+    /** The number of slots to give the lowest-weight target, so that rounding changes its share by at most 0.5 %. */
     private static final int SLOTS_PER_SHARE = 100;
 
-    /** Larger groups get at most {@link #LARGEST_FOR_MANY} slots. Filling the largest table would take 30 ms. */
+    /** Groups above this size get at most {@link #LARGEST_FOR_MANY} slots. Filling the largest table takes 30 ms. */
     private static final int MANY_TARGETS = 64;
 
     private static final int LARGEST_FOR_MANY = 262147;

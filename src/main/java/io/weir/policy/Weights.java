@@ -158,9 +158,9 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights so that they add up to {@code whole}. If {@code whole} is below 100, each weight is normally
-     * rounded separately, to keep equal weights equal. The sum may then differ. For example, scaling {@code [1 0 1]} to
-     * a sum of 3 gives {@code [2 0 2]}, not {@code [2 0 1]}.
+     * Scales the weights so that they add up to {@code whole}. In a small group with {@code whole} below 100, each
+     * weight is rounded separately, to keep equal weights equal. The sum may then differ. For example, scaling
+     * {@code [1 0 1]} to a sum of 3 gives {@code [2 0 2]}, not {@code [2 0 1]}.
      */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {
@@ -212,7 +212,7 @@ public final class Weights {
         };
     }
 
-    /** Returns the reason to show for a healthy target's weight. The reason depends on the other targets' states. */
+    /** Explains a healthy target's weight, which can differ from the configured one because of other targets. */
     private static Reason undisturbed(List<Candidate> candidates) {
         if (candidates.stream().anyMatch(candidate -> candidate.connectionsFactor() != 1)) {
             return new Reason.FewestConnections();

@@ -77,7 +77,7 @@ final class CheckConnection implements AutoCloseable {
         closeSocket();
     }
 
-    /** Connects to the target, with the PROXY header or VIP that client traffic uses. Adds TLS if the check does. */
+    /** Connects to the target as a client would: with a PROXY header or via the VIP. Starts TLS for a TLS check. */
     Socket stream(Probe probe) throws IOException {
         ClientPath way = probe.way();
         if (way.detour().isPresent()) {

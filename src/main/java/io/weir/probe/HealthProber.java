@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks targets periodically, and reports when one becomes healthy or unhealthy. A failed target is reported after at
- * most {@code interval × unhealthy-threshold + timeout}. Checks of one target never overlap, so a timeout longer than
- * the interval stretches the interval: it becomes the timeout, rounded up to whole intervals. One thread starts the
+ * most {@code interval × unhealthy-threshold + timeout}. Checks of one target never overlap. So if the timeout is
+ * longer than the interval, the effective interval is the timeout, rounded up to whole intervals. One thread starts the
  * checks, and each check runs on its own virtual thread.
  */
 public final class HealthProber implements AutoCloseable {
@@ -93,7 +93,7 @@ public final class HealthProber implements AutoCloseable {
         private Optional<CheckResult> last = Optional.empty();
         private CompletableFuture<CheckResult> running = new CompletableFuture<>();
 
-        /** Whether {@link #checkAnew} was called during the running check. Such a check is repeated if it passes. */
+        /** Whether {@link #checkAnew} was called while a check was running. If that check passes, it is repeated. */
         private boolean isOutdated;
 
         WatchedTarget(Probe probe, Status known) {

@@ -27,8 +27,8 @@ record MysqlCheck() implements Check {
             SendExpect.littleEndian(0x88201, 4) + SendExpect.littleEndian(1 << 24, 4) + (char) 33 + "\0".repeat(23);
 
     /**
-     * MariaDB's request for ed25519 authentication. The reply must have the length of a signature. Otherwise the server
-     * counts the handshake as failed.
+     * MariaDB's request for ed25519 authentication. The check must reply with as many bytes as a signature has, or the
+     * server counts the handshake as failed.
      */
     private static final String ED25519 = (char) 0xfe + "client_ed25519\0";
 

@@ -109,7 +109,7 @@ public final class NameWatch implements AutoCloseable {
         });
     }
 
-    /** Estimates a name's heap use. A former address has no checks or metrics, so it counts as 1/4 of an address. */
+    /** Estimates a host name's heap use. An address no longer in use counts 1/4, as it has no checks or metrics. */
     private long need(NameStatus name) {
         return room.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }

@@ -52,7 +52,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
         return new Probe(target, name, check.withCodes(codes));
     }
 
-    /** Returns how the check connects. {@link #behind} stores the proxy as an annotation on the expected codes. */
+    /** Returns how the check connects. This depends on the proxy, which {@link #behind} stored in a hidden field. */
     ClientPath way() {
         List<Proxy> behind = AnnotatedList.note(check.expectedCodes(), List.of());
         Optional<Proxy> proxy = behind.isEmpty() ? Optional.empty() : Optional.of(behind.getFirst());

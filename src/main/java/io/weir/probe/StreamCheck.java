@@ -25,7 +25,7 @@ record StreamCheck() implements Check {
 
     /**
      * Checks only that the target accepts connections. A half-open connection is enough, unless a PROXY header must be
-     * sent. A full connection also tries a MySQL login, as MySQL blocks hosts that often connect without logging in.
+     * sent. In that case the check also tries a MySQL login, as MySQL blocks hosts that often connect without one.
      */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.way().header().isEmpty()) {

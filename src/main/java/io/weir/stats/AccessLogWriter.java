@@ -39,7 +39,7 @@ final class AccessLogWriter implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-    /** How long dropped log lines count as a problem. It must be long enough for a metrics scrape to see it. */
+    /** How long a problem is reported after log lines were dropped. A metrics scrape must be able to see it. */
     private static final Duration LOSS_REPORTED = Duration.ofMinutes(1);
 
     private final Subscription<Sourced<Closed>> subscription;

@@ -7,7 +7,7 @@ import java.util.Set;
 public interface DataPathCounts {
 
     /**
-     * Traffic of a target since its index was assigned.
+     * A target's traffic since the target was added to the data path.
      *
      * @param active open connections
      * @param forward packets to the target

@@ -66,7 +66,7 @@ public final class FailureLog implements AutoCloseable {
         omitted = now;
     }
 
-    /** The number of failures since this log was created that are not listed, due to the per-second limit. */
+    /** The number of failures that the per-second limit has kept out of this log since the log was created. */
     public long omitted() {
         return source.omitted() - omittedAtStart;
     }

@@ -26,7 +26,7 @@ public final class FlowStatistics implements AutoCloseable {
         this.stream = new FlowStream(source, names, latencies::add, observer);
     }
 
-    /** Starts reading events. Set proxy names and the access log first, or buffered events would miss them. */
+    /** Starts reading events. Set up the proxy names and the access log first, as events may already be waiting. */
     public void start() {
         stream.start();
         failures.start();

@@ -4,9 +4,9 @@ import java.util.Locale;
 
 /**
  * The result of reading a connection's TLS ClientHello for SNI routing. The order matches {@code enum hello_outcome} in
- * the BPF code. The results {@link #UNKNOWN_NAME} through {@link #INCOMPLETE} select no SNI route, so the source routes
- * and the default target apply. The option {@code :when-no-name :reject} changes this for the results {@link
- * #UNREADABLE} through {@link #INCOMPLETE}: the connection is reset.
+ * the BPF code. After the results {@link #UNKNOWN_NAME} through {@link #INCOMPLETE}, a source route or the default
+ * target gets the connection. With {@code :when-no-name :reject}, the results {@link #UNREADABLE} through
+ * {@link #INCOMPLETE} reset the connection instead.
  */
 public enum HelloOutcome {
     /** An SNI route matches the server name. */

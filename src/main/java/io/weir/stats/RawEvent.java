@@ -11,7 +11,6 @@ import java.util.Optional;
  * A connection event as the data path writes it, with numeric proxy IDs and target indices instead of names.
  *
  * @param nanos when the data path wrote the event, on the clock of {@link System#nanoTime}
- * @param what what happened to the connection
  */
 public record RawEvent(
         long nanos,

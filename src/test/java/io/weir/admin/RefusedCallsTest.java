@@ -18,7 +18,7 @@ class RefusedCallsTest {
     private final RefusedCalls refused = new RefusedCalls(() -> now, log::add);
 
     @Test
-    void every_refusal_is_counted_but_logged_at_most_every_five_seconds() {
+    void refused_requests_are_all_counted_but_logged_at_most_once_in_five_seconds() {
         for (int i = 0; i < 1000; i++) {
             refused.add(Reason.WRONG_KEY, STRANGER);
             now += TimeUnit.MILLISECONDS.toNanos(10);

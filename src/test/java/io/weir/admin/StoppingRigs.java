@@ -5,19 +5,18 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Closes rigs while the next tests run. The admin API waits half a second for idle connections when it stops, and both
- * the CLI and a browser leave such connections open.
+ * Closes test nodes ({@link Rig}) in the background while the next tests run. The admin API waits half a second for
+ * idle connections when it stops, and both the CLI and a browser leave such connections open.
  */
 public final class StoppingRigs implements AutoCloseable {
 
     private final List<CompletableFuture<Void>> stopping = new ArrayList<>();
 
-    /** Begins to close a rig. */
     public void add(Rig rig) {
         stopping.add(CompletableFuture.runAsync(rig::close, Thread.ofPlatform()::start));
     }
 
-    /** Waits until all rigs are closed, and fails if closing one of them has failed. */
+    /** Waits until all test nodes are closed, and throws if closing any of them failed. */
     @Override
     public void close() {
         CompletableFuture<Void> all = CompletableFuture.allOf(stopping.toArray(CompletableFuture<?>[]::new));

@@ -17,7 +17,7 @@ class ComparisonTest {
     Path directory;
 
     @Test
-    void the_median_lowest_and_highest_ratio_of_the_rounds_are_printed() throws IOException {
+    void a_comparison_prints_the_median_minimum_and_maximum_of_the_per_round_ratios() throws IOException {
         List<String> lines = Comparison.lines(
                 List.of(run("SYN", 90), run("SYN", 100), run("SYN", 330)),
                 List.of(run("SYN", 100), run("SYN", 200), run("SYN", 300)));
@@ -26,18 +26,18 @@ class ComparisonTest {
     }
 
     @Test
-    void a_figure_that_the_other_revision_lacks_gets_no_ratio() throws IOException {
+    void a_measurement_that_only_one_git_revision_has_gets_no_ratio() throws IOException {
         assertThat(Comparison.lines(List.of(run("SYN", 90)), List.of(run("ACK", 100))))
                 .containsExactly("  not in every run    packets: SYN, weir (ns)");
     }
 
     @Test
-    void two_zeros_have_the_ratio_one() throws IOException {
+    void two_measurements_of_zero_have_a_ratio_of_one() throws IOException {
         assertThat(Comparison.lines(List.of(run("SYN", 0)), List.of(run("SYN", 0))))
                 .containsExactly("  1.00  1.00 to 1.00  packets: SYN, weir (ns)");
     }
 
-    /** Writes a report with one figure, and reads it again. */
+    /** Writes a benchmark report with one measurement, and parses it again. */
     private Map<Comparison.Figure, Double> run(String row, double nanos) throws IOException {
         Report report = new Report(Map.of());
         report.add(new Packets(), List.of(Row.of(row, "ns", "weir", nanos)), 1);

@@ -21,8 +21,8 @@ class ControlPartTest {
     private static final double FAILS = Double.NaN;
 
     @Test
-    void the_programs_alternate_and_the_goal_is_the_median_ratio_of_the_rounds() throws Exception {
-        // The turns: own, other; other, own; own, other.
+    void two_versions_are_benchmarked_alternately_and_judged_by_the_median_ratio_of_their_times() throws Exception {
+        // Three rounds run. This version goes first in rounds 1 and 3, and the release goes first in round 2.
         Row row = against(RELEASE, 3, 1, 4, 10, 4, 9, 10);
 
         assertThat(row.of("weir").values()).containsExactly(1, 4, 9);
@@ -32,7 +32,7 @@ class ControlPartTest {
     }
 
     @Test
-    void a_revision_that_is_not_the_release_gets_a_ratio_but_no_goal() throws Exception {
+    void a_comparison_with_an_unreleased_commit_reports_a_ratio_but_has_no_pass_threshold() throws Exception {
         Row row = against(REVISION, 1, 1, 4);
 
         assertThat(row.note()).isEqualTo("ratio 0.25, 0.25 to 0.25");
@@ -40,7 +40,7 @@ class ControlPartTest {
     }
 
     @Test
-    void a_failure_of_the_other_program_fails_the_part_only_if_it_is_the_release() throws Exception {
+    void a_failing_baseline_version_fails_the_benchmark_only_if_the_baseline_is_the_release() throws Exception {
         Row row = against(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");
@@ -49,7 +49,7 @@ class ControlPartTest {
     }
 
     @Test
-    void only_a_size_that_is_ten_times_another_gets_the_goal_for_growth() throws Exception {
+    void scaling_is_checked_only_between_input_sizes_that_differ_by_a_factor_of_ten() throws Exception {
         List<Row> rows = run(Optional.empty(), List.of(1, 16, 160), 1, 2, 26);
 
         assertThat(rows)
@@ -70,7 +70,7 @@ class ControlPartTest {
         return rows;
     }
 
-    /** A benchmark that returns given times, one in each turn. */
+    /** A fake benchmark that returns the next of the given durations each time it runs. */
     private record Scripted(List<Integer> sizes, PrimitiveIterator.OfDouble seconds) implements ControlBenchmark {
 
         @Override

@@ -9,10 +9,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class SamplesTest {
 
-    /** The expected ranks are those of the tables for the sign test. */
+    /**
+     * Each row has a sample count and the ranks of the interval's bounds, as in statistical tables for the sign test.
+     */
     @ParameterizedTest
     @CsvSource({"1, 1, 1", "6, 1, 6", "9, 2, 8", "11, 2, 10", "31, 10, 22"})
-    void the_confidence_interval_of_the_median_lies_between_two_ranks(int count, int lowest, int highest) {
+    void the_confidence_interval_of_the_median_is_bounded_by_the_samples_of_the_expected_ranks(
+            int count, int lowest, int highest) {
         Samples descending = new Samples(
                 IntStream.range(0, count).mapToDouble(i -> count - i).toArray());
         Samples interval = descending.confidenceIntervalOfMedian();

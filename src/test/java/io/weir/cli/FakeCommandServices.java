@@ -260,7 +260,7 @@ public final class FakeCommandServices implements CommandServices {
 
     public String token = "";
 
-    /** The inviting node's keyring and file, separated by NUL; empty if that node cannot be reached. */
+    /** The reply to a join: the peer's keyring, a NUL, and its configuration file. Empty if the peer is unreachable. */
     public Optional<String> welcome = Optional.empty();
 
     @Override

@@ -54,7 +54,7 @@ class LogLinesTest {
     }
 
     @Test
-    void control_characters_are_logged_as_text() {
+    void control_characters_are_logged_as_escape_sequences() {
         LoggingEvent event = new LoggingEvent(
                 "", new LoggerContext().getLogger("any"), Level.INFO, "{}", null, new Object[] {"a\033[2J\r\233b"});
 

@@ -33,7 +33,7 @@ class LogSetupTest {
     }
 
     @Test
-    void verbose_adds_details_with_stack_traces() {
+    void verbose_mode_logs_debug_messages_and_stack_traces() {
         assertThat(logged("-Dverbose=true"))
                 .anyMatch(line -> line.endsWith(" DEBUG a detail"))
                 .contains("java.lang.IllegalStateException: its cause");

@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Announces or withdraws the VIPs according to readiness and target health, and polls BIRD's sessions. The {@link
- * SourcePrefixes} depend on readiness alone, because open connections need them whatever their targets' health.
+ * Announces or withdraws the VIPs according to readiness and target health, and polls BIRD's sessions. The routes to
+ * the source NAT addresses ({@link SourcePrefixes}) depend only on the node's readiness, because open connections need
+ * these routes even if their targets are unhealthy.
  */
 public final class Announcer {
 

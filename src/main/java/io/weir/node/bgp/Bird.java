@@ -165,10 +165,7 @@ public final class Bird {
         throw new EOFException("connection closed");
     }
 
-    /**
-     * Returns the host routes and source prefixes in a list of routes. Other prefixes, such as aggregates, are not
-     * Weir's.
-     */
+    /** Returns the routes that Weir announces: host routes and {@code sources}. Skips others, such as aggregates. */
     static List<String> ownRoutes(String routes, List<Cidr> sources) {
         return ROUTE.matcher(routes)
                 .results()

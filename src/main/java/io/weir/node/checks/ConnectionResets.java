@@ -42,7 +42,7 @@ public final class ConnectionResets {
     private final DataPathCounts counts;
     private Snapshot seen = Snapshot.NONE;
 
-    /** The connection counts of failed or removed targets. The flow table is scanned again if a count rises. */
+    /** The connection counts of failed or removed targets at the last flow table scan. A rise triggers a new scan. */
     private Map<Place, Long> countsAtLastScan = Map.of();
 
     /** The failed targets that were still receiving new connections, because no healthy target was available. */

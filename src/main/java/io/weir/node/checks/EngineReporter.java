@@ -57,8 +57,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // A check fails either because this host has no route (a local fault) or because of the target. Report again if
-        // that cause has changed. This also restores the cause after a restart, as the state file omits it.
+        // Report an unhealthy target again if the cause has switched between "this host has no route" and "the target
+        // failed". The state file does not store the cause, so this also restores it after a restart.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

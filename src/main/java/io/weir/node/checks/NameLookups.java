@@ -55,7 +55,7 @@ final class NameLookups implements AutoCloseable {
     /**
      * Resolves the names of the first configuration, and waits for the results.
      *
-     * @param optionalHosts host names that the configuration requires, but whose failed lookup must not stop this start
+     * @param optionalHosts host names that may stay unresolved at this start, even if they are normally required
      * @throws RefusedException if neither DNS nor the cache file has an address for a required name
      */
     void start(Desired desired, Set<String> optionalHosts) {
@@ -137,7 +137,7 @@ final class NameLookups implements AutoCloseable {
             results.tell(status);
         }
 
-        /** Sends the known addresses despite the failure. The engine lacks them if they came from the cache file. */
+        /** Still reports any known addresses, because the engine has not yet seen those read from the cache file. */
         @Override
         public void failed(NameStatus status) {
             if (!status.isUnresolved()) {

@@ -49,7 +49,7 @@ final class TargetChecks implements AutoCloseable {
     /** The checks of all configured targets, including those that peers run. */
     private volatile Map<ProxyTarget, Probe> configured = Map.of();
 
-    /** The targets whose address DNS no longer returns, but may return again. Guarded by {@code this}. */
+    /** The targets that have disappeared from their DNS answer, but may reappear. Guarded by {@code this}. */
     private Set<ProxyTarget> former = Set.of();
 
     /** For each target that peers check instead of this node, the IDs of those peers. */
@@ -81,9 +81,9 @@ final class TargetChecks implements AutoCloseable {
      * @param remembered the targets that DNS returns now or returned earlier; they keep their health status
      */
     synchronized void update(Snapshot snapshot, Settings settings, Set<ProxyTarget> remembered) {
-        // Most updates follow a change of health, which needs no new checks.
+        // Most updates only change a target's health, so the list of checks can usually be reused.
         Map<ProxyTarget, Probe> probes = hasSameChecks(snapshot) ? configured : probes(snapshot.proxies(), settings);
-        probes = probes.equals(configured) ? configured : probes; // the same instance makes equals() below fast
+        probes = probes.equals(configured) ? configured : probes; // reuse the old map, so equals() below is fast
         Set<ProxyTarget> absent = new HashSet<>(remembered);
         if (!absent.isEmpty() && !settings.control().health().enabled()) {
             Set<String> checked =
@@ -101,7 +101,7 @@ final class TargetChecks implements AutoCloseable {
         checkReported(results);
     }
 
-    /** Whether only the state of targets has changed. A proxy with host names may have other addresses by now. */
+    /** Whether the checks are unchanged: the configuration is the same, and no proxy with host names has changed. */
     private boolean hasSameChecks(Snapshot snapshot) {
         List<ProxyStatus> after = snapshot.proxies();
         return snapshot.desired().equals(seen.desired())
@@ -141,7 +141,7 @@ final class TargetChecks implements AutoCloseable {
         shared.keySet().stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(local) || !absent.equals(former)) {
             local = remaining;
-            prober.setTargets(remaining, absent, results::status); // the prober stops reporting other targets
+            prober.setTargets(remaining, absent, results::status); // unlisted targets are no longer reported
         }
     }
 
@@ -165,7 +165,7 @@ final class TargetChecks implements AutoCloseable {
         listener.accept(enabledChecks(probes));
     }
 
-    /** Reports health statuses again if the engine lost them, as it does when a target is removed and added again. */
+    /** Reports a target's health again if the engine has lost it, for example after a removal and re-addition. */
     private void reportForgotten(CheckResults results) {
         prober.reportAgain(local.keySet().stream()
                 .filter(target -> results.status(target) == HealthTrack.Status.UNKNOWN)

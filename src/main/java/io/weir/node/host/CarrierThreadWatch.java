@@ -18,7 +18,7 @@ public final class CarrierThreadWatch {
     private static final Duration INTERVAL = Duration.ofMillis(500);
     private static final Duration STALL_TIMEOUT = Duration.ofMillis(250);
 
-    /** This limit exceeds the number of concurrent health checks, which may all wait for the same class. */
+    /** The carrier thread limit. It exceeds the number of concurrent health checks, which may each block a carrier. */
     private static final int MAX_CARRIERS = 8192;
 
     private static final int MAX_WAKEUPS = 4096;
@@ -55,8 +55,8 @@ public final class CarrierThreadWatch {
             return;
         }
         carriers.setParallelism(Math.min(4 * busy, MAX_CARRIERS));
-        // The JDK starts a carrier only when a task enters an empty queue or fills one. The thread from check()
-        // is still queued, so submit empty tasks to fill the queue until another carrier runs.
+        // The JDK starts a new carrier thread only when a task is added to an empty queue, or makes a queue full. The
+        // queue is not empty, as it holds the test thread from check(). So fill it with empty tasks.
         for (int i = 0;
                 i < MAX_WAKEUPS && carriers.getPoolSize() == size && carriers.getMountedVirtualThreadCount() == busy;
                 i++) {

@@ -87,7 +87,7 @@ public record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Pr
         return exposed.isEmpty() ? Optional.empty() : Optional.of(warning(from, List.copyOf(exposed)));
     }
 
-    /** Whether forwarding exposes the target. Targets on the clients' link, and unroutable ones, do not count. */
+    /** Whether IP forwarding exposes the target. False for a target on the clients' link, or without a route. */
     private boolean isExposed(String from, Endpoint target, Map<Endpoint, String> paths) {
         String to = paths.get(target);
         return to != null

@@ -85,7 +85,7 @@ final class Firewall {
         return new Firewall(new ObjectMapper().readTree(json));
     }
 
-    /** Whether the table may be disabled ("dormant"). Some nft versions misname that flag, so unknown flags count. */
+    /** Whether the table may be disabled. True for any unknown flag, as some nft versions misname "dormant". */
     private static boolean mayBeDormant(JsonNode table) {
         return !table.path("flags").toString().matches("(owner|persist|[\\[\\]\", ])*");
     }

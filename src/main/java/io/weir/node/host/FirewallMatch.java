@@ -29,7 +29,7 @@ enum FirewallMatch {
         FirewallMatch equal = equal(match.path("left"), match.path("right"), packet);
         return switch (match.path("op").asText()) {
             case "==", "in" -> equal;
-            // In nftables, a packet that lacks the header matches neither == nor !=.
+            // In nftables, both == and != are false if the packet lacks the header that is tested.
             case "!=" -> lacksHeader(match.path("left"), packet) ? NO : equal.not();
             default -> MAYBE;
         };

@@ -96,8 +96,8 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     }
 
     /**
-     * Applies a rule's verdict. Suppose that the verdict is the {@code wanted} outcome, but it is unknown whether the
-     * rule matches. The packet might then skip the rule, so the later rules must lead to that outcome too.
+     * Applies a rule's verdict. If it is unknown whether the rule matches, the packet may skip the rule. The
+     * {@code wanted} outcome is then certain only if both this verdict and the later rules lead to it.
      */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

@@ -40,8 +40,8 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
     }
 
     /**
-     * Returns one problem for each forwarding sysctl that is off. The node stays ready if the sysctl is for a device
-     * on top of an attached interface, such as a macvlan. Most packets are forwarded before they reach that device.
+     * Returns one problem for each forwarding sysctl that is off. The sysctl of a stacked device, such as a macvlan,
+     * does not make the node unready, because the data path forwards most packets before they reach that device.
      *
      * @param families the address families of the targets on other hosts
      */
@@ -64,7 +64,7 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
                 .toList();
     }
 
-    /** Returns the first forwarding sysctl that is 0. IPv6's {@code all} is first, as it also sets the others. */
+    /** Returns the first forwarding sysctl that is 0. For IPv6, {@code all} comes first, as it sets every interface. */
     private Stream<String> off(String name, Family family) {
         Stream<String> settings = family == Family.V4
                 ? Stream.of("ipv4/conf/" + name + "/forwarding")

@@ -37,12 +37,7 @@ public final class HeapWatch {
         }
     }
 
-    /**
-     * Whether a collection is due, because the old generation has more than doubled since the last one.
-     *
-     * @param used bytes in use now
-     * @param bytesAfterLastGc bytes in use after the last collection
-     */
+    /** Whether a garbage collection is due, because the old generation has more than doubled since the last one. */
     static boolean isDue(long used, long bytesAfterLastGc) {
         return used > MIN_BYTES && used > 2 * bytesAfterLastGc;
     }

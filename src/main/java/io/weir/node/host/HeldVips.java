@@ -38,8 +38,8 @@ public final class HeldVips {
     private HeldVips() {}
 
     /**
-     * Returns the listener addresses in the pinned maps that are assigned to this host. If the listeners' addresses are
-     * unknown, describes the VIPs by the names of the VRRP instances in the MASTER role.
+     * Returns the VIPs that are assigned to this host, taking the listeners' addresses from the pinned BPF maps. If the
+     * addresses are unknown, returns the names of the VRRP instances for which this host is the master.
      */
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
@@ -50,7 +50,6 @@ public final class HeldVips {
 
     /**
      * @param roles the roles by VRRP instance
-     * @param isKeepalivedRunning whether keepalived is running
      * @param listeners the listeners' addresses; an empty value means any address
      * @param addresses this host's addresses, with their interfaces
      */
@@ -80,7 +79,7 @@ public final class HeldVips {
                         .toList();
     }
 
-    /** Returns the listeners' addresses. No pinned maps give no value, and unreadable maps give an empty set. */
+    /** Returns the listeners' addresses: an empty set if the BPF maps are unreadable, or no set if none are pinned. */
     private static Optional<Set<Optional<IpAddress>>> listeners(Path pinPath) {
         try {
             return PinnedDataplane.open(pinPath).map(HeldVips::listeners);

@@ -51,8 +51,8 @@ public final class HostListeners {
     }
 
     /**
-     * Joins the parts of each resolved proxy that translates between IPv4 and IPv6. One of its VIPs can be the source
-     * address for the clients of another, so the parts cannot be checked separately.
+     * Restores all VIPs of a proxy that {@link #resolved} has split by VIP, if the proxy translates between IPv4 and
+     * IPv6. One VIP can be the source address for another VIP's clients, so the VIPs must be checked together.
      */
     static Stream<Proxy> rejoined(Stream<Proxy> resolved) {
         return resolved

@@ -27,8 +27,8 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to poll the engine for new targets. The data path can handle a target's replies at ingress only once it
-     * knows their interface. Until then, it handles them at TC egress.
+     * How often to poll the engine for new targets. Until the data path knows the interface of a new target, it handles
+     * that target's replies at TC egress instead of at ingress.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -74,7 +74,7 @@ public final class HostWatch implements AutoCloseable {
 
     /**
      * Runs {@code task} as soon as an address is added or removed, without waiting for further changes or for the
-     * engine. Until the data path knows a new VIP, a {@code :local} listener misses its connections.
+     * engine. Speed matters: a {@code :local} listener accepts only the host addresses that the data path knows.
      */
     public HostWatch onAddressChange(Runnable task) {
         scheduler.every("addresses", Duration.ofNanos(1), () -> {

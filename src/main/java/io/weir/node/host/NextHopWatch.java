@@ -24,7 +24,7 @@ public final class NextHopWatch implements AutoCloseable {
 
     private static final int POLL_SECONDS = 15;
 
-    /** A scan of a router's million routes is slow, so each scan is followed by a pause this many times as long. */
+    /** The pause after a scan, as a multiple of the scan's duration. Scanning a million routes is slow. */
     private static final int PAUSE_FACTOR = 20;
 
     private static final long MIN_PAUSE_MS = 200;

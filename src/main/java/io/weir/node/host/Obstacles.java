@@ -141,7 +141,7 @@ public final class Obstacles {
                         protocol.equals("tcp") ? "invalid" : "new"));
     }
 
-    /** Returns the target's ports in nft syntax for the suggested rule. Only the first port is actually tested. */
+    /** Formats the target's ports for the suggested nft rule. The firewall check itself tests only the first port. */
     private static String ports(Listen listen, Endpoint target) {
         String ports = target.hasPort() ? target.portText() : listen.portsText();
         return ports.contains(",") ? "{ " + ports + " }" : ports;

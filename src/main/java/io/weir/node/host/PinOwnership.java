@@ -19,7 +19,7 @@ public final class PinOwnership {
         this.isNew = isEmpty(path);
     }
 
-    /** Whether nothing is pinned under the path. An empty directory counts: root may create it for the service. */
+    /** Whether the path is missing or an empty directory, which root may have created in advance for the service. */
     public static boolean isEmpty(Path path) {
         if (!Files.isDirectory(path)) {
             return !Files.exists(path);

@@ -28,7 +28,7 @@ public final class ReadyFile implements AutoCloseable {
 
     /**
      * How often to check whether the first sync with the peers has ended; no event signals that. The interval is short
-     * because the host cannot take a VIP until the end is noticed.
+     * because this host cannot take a VIP until a check finds the sync complete.
      */
     private static final Duration SYNC_POLL_INTERVAL = Duration.ofMillis(50);
 
@@ -79,7 +79,7 @@ public final class ReadyFile implements AutoCloseable {
         }
     }
 
-    /** After a failure the file keeps its content, and the failure is logged once. */
+    /** Sleeps, then updates the file. If that fails, the file is unchanged, and repeated failures are not logged. */
     private void sleepAndUpdate() throws InterruptedException {
         Thread.sleep(wasInSync ? POLL_INTERVAL : SYNC_POLL_INTERVAL);
         try {

@@ -185,8 +185,8 @@ record SourceObstacles(
     }
 
     /**
-     * Warns if a target on this host replies to a routed source address of this node. The replies would return from the
-     * router, and the data path trusts a local target's packets only on the loopback interface.
+     * Warns if a target runs on this host, but the source NAT address is not assigned to this host. The target's
+     * replies would then go out to the router and come back. The data path accepts them only on the loopback interface.
      */
     private Stream<String> repliesLeaveHost(Proxy proxy, Set<Endpoint> targets) {
         Set<IpAddress.Family> crossed = SourceUses.crossedFamilies(proxy, targets);

@@ -53,8 +53,8 @@ public final class SourceUses {
     }
 
     /**
-     * Returns the source addresses of one proxy. Omits targets on this host, which see the clients' addresses, unless
-     * they get clients of the other address family.
+     * Returns the source addresses of one proxy. A target on this host sees the clients' own addresses, so it is
+     * omitted unless its connections are translated between IPv4 and IPv6.
      */
     static List<SourceUse> of(
             Proxy proxy,
@@ -115,7 +115,7 @@ public final class SourceUses {
                 .findFirst();
         SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
-        // Without a configured VIP, any local address acts as one. So the source may be a VIP or the host's address.
+        // If the listener has no address, any local address can be the VIP, so report both VIP and host address.
         Stream<SourceUse> ofOwnFamily =
                 proxy.listen().address().isEmpty() && route.get().network().isPresent()
                         ? Stream.of(asVip, asHost)

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Finds VIPs that no host has, using ARP and neighbour discovery. It need not know which host is VRRP master. */
+/** Finds VIPs that no host answers for, by ARP or neighbour discovery. This works without knowing the VRRP master. */
 public final class UnansweredAddresses {
 
     private UnansweredAddresses() {}

@@ -47,7 +47,7 @@ public final class VipFile {
         file.update(lines, "new VIPs do not reach keepalived");
     }
 
-    /** Builds the lines, which must be equal on all nodes. Ignores /32 and /128 subnets: only the master has them. */
+    /** Builds the file's lines. Ignores /32 and /128 subnets, which only the master has, so that all nodes agree. */
     private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
         host.networks()
                 .removeIf(network ->

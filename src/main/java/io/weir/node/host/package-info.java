@@ -1,5 +1,5 @@
 /**
- * A node's integration with its host: the lock on its pins, its runtime files, the host's interfaces and VIPs,
- * readiness for VIPs, checks of the host's settings, and the heap. Reports network changes to the engine.
+ * Connects a node to its host: locks the pinned BPF objects, writes the runtime files, tracks interfaces, VIPs and
+ * readiness, checks the host's settings, and keeps the heap small. Reports network changes to the engine.
  */
 package io.weir.node.host;

@@ -30,7 +30,7 @@ final class ConnectionPages {
 
     private static final int GROWTH_FACTOR = 4;
 
-    /** The maximum number of paginated queries that are cached. The one that was idle longest is dropped first. */
+    /** The maximum number of cached paginated queries. The least recently used query is dropped first. */
     private static final int MAX_LISTINGS = 4;
 
     private static final Duration IDLE = Duration.ofSeconds(30);

@@ -13,8 +13,9 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * An off-heap merge sort of connection keys, called cursors. Small batches are sorted on the heap and then moved off
- * it. Add all cursors before taking any. At full capacity, only the first half in sort order is kept. Not thread-safe.
+ * An off-heap merge sort of connection keys, called cursors. Small batches are sorted on the heap and then copied to
+ * native memory. When the capacity is reached, the half of the cursors that sorts last is dropped. Add all cursors
+ * before taking any. Not thread-safe.
  */
 final class SortedCursors implements AutoCloseable {
 

@@ -197,7 +197,7 @@ public final class ClusterService implements AutoCloseable {
                 membership, settings.bindAddress(), new LinkSecurity(keys, settings.requireForwardSecrecy()));
     }
 
-    /** Sets the check that tells the peers whether this node is unable to take a VIP. The check must not block. */
+    /** Sets the source of the "cannot take a VIP" flag that this node sends to its peers. It must not block. */
     public void reportOutWhen(BooleanSupplier out) {
         isOut = out;
         membership.reportStanding(() -> new Standing(
@@ -234,7 +234,7 @@ public final class ClusterService implements AutoCloseable {
                         + " of this node: upgrade it, or give full NAT :source-addresses");
     }
 
-    /** Adds a step to the initial sync. The supplier returns a message while configuration revisions are missing. */
+    /** Makes the initial sync wait for configuration revisions, for as long as the supplier returns a message. */
     void awaitRevisions(Supplier<Optional<String>> unfetched) {
         revisions = unfetched;
     }
@@ -258,7 +258,7 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
-    /** Describes what the initial sync must still receive from the peers; empty once it has finished or stalled. */
+    /** Describes the peer state that this starting node still lacks; empty once the sync has finished or stalled. */
     public Optional<String> behind() {
         return initialSync.behind();
     }

@@ -20,16 +20,16 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The allow and deny lists whose files on this node differ from the active lists. Configuration revisions store a copy
- * of each list, so only the node where the operator edits a list needs the file. Other nodes ignore their outdated
- * files. A missing file never stops a reload, because a replaced or restored host has only the stored copy.
+ * The allow and deny lists whose files on this node differ from the active lists. The cluster's configuration includes
+ * a copy of each list, so only the node where the operator edits a list needs its file. Other nodes ignore their
+ * outdated files. A missing file never stops a reload, because a replaced or restored host has only the stored copy.
  *
  * @param changed the new content, by file
  * @param ignored a warning for each changed file that is ignored, and for each loaded file that has disappeared
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /** Keeps the lists that are in use. Any of them that the running revision lacks is copied into a new revision. */
+    /** Changes no list. Applying it still adds any active list that the stored cluster configuration lacks. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**

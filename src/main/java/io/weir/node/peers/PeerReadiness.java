@@ -45,8 +45,8 @@ record PeerReadiness(Map<NodeId, Standing> standings) {
     }
 
     /**
-     * Finds a peer that holds replicas of connections that this node lacks, because the node that owns them is dead or
-     * restarting. This node receives them only after the owner returns, or after other nodes take them over.
+     * Finds a peer that has replicas of a dead or restarting node's connections, which this node has not received. This
+     * node receives them only after their owner returns, or after other nodes take them over.
      */
     Optional<NodeId> holderOfOrphans(NodeId self, ReplicationStatus flows) {
         Set<Integer> known = new HashSet<>(Set.of(Standing.mark(self)));

@@ -46,7 +46,7 @@ final class RevisionRunner implements Runner {
     private final RevisionFiles files;
     private Optional<Revision> running;
 
-    /** Host names that need not resolve. A rollback's host names are optional, so that it works while DNS is down. */
+    /** Host names that need not resolve. A rollback adds its host names here, so that it works while DNS is down. */
     private Set<String> optionalHosts;
 
     private Optional<Checked> checked = Optional.empty();

@@ -138,7 +138,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                                 + ": see 'weir history', and make the change again; 'weir apply --restore' replaces the later changes");
             }
             if (draft.confirmSeconds() > 0) {
-                // An unconfirmed change is rolled back to the current revision, so check now that it is readable.
+                // Check that the current revision is readable, as it is restored if nobody confirms this change.
                 read(Optional.of(history.head()
                         .orElseThrow(
                                 () -> refused("the first revision has no predecessor to roll back to: omit --confirm"))
@@ -173,7 +173,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    /** Returns the default revision of a rollback. Throws if an automatic rollback has just rejected it. */
+    /** Returns the revision to roll back to by default. Throws if the last change was an automatic rollback. */
     private Header previous() {
         List<Header> chain = view.history().chain();
         if (!chain.isEmpty()
@@ -240,7 +240,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private enum Purpose {
         CHANGE,
         ROLLBACK,
-        /** A rollback to a revision that was overridden after a network partition. It resolves that conflict. */
+        /** A rollback to a revision that lost a conflict after a network partition. This settles the conflict. */
         SETTLEMENT
     }
 

@@ -41,8 +41,8 @@ record RevisionTexts(RevisionRunner runner, String self) {
     }
 
     /**
-     * Decodes an allow or deny list, so that corrupt content is refused now. A node skips decoding a list whose
-     * checksum equals that of its active list. It would therefore find the corruption only at its next start.
+     * Decodes an allow or deny list now, to refuse corrupt content. Otherwise a node might notice the corruption only
+     * at its next start, because it does not decode a list that has the same checksum as its active list.
      */
     private static void requireIntact(StoredList list, String name) {
         try {

@@ -34,7 +34,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The configuration with which a node starts if {@code :revisions} is true. A revision is a stored version of it.
+ * The configuration with which a node starts if it stores numbered configuration versions ({@code :revisions true}).
  *
  * @param lists the directory of the node's configuration file, from which allow and deny lists may be read
  * @param revision the initial revision; empty if none is stored and the file has no proxies
@@ -103,7 +103,7 @@ public record StoredRevisions(
                     Optional.of(own).filter(_ -> !own.proxies().isEmpty()).map(_ -> first(own, file));
             Desired desired = first.map(revision -> read(revision, own.settings(), lists, Map.of()))
                     .orElse(own);
-            // Omit the node name from allow and deny lists, so that equal files give equal revisions on all nodes.
+            // Store the allow and deny lists without this node's name, so that all nodes build the same revision.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();
@@ -120,9 +120,9 @@ public record StoredRevisions(
     }
 
     /**
-     * Refuses to start with an older configuration revision than the one that ran last, which the {@link RunRecord}
-     * names. If the record is missing, a damaged newer revision file is assumed to have run last. If the record is
-     * damaged, the node has had some revision, so it refuses to start without one.
+     * Refuses to start with an older configuration revision than the one that ran last. The {@link RunRecord} names
+     * that revision. If the record is missing, any newer revision whose file is damaged is assumed to have run last. A
+     * damaged record proves that some revision has run, so the node then refuses to start if it finds no revision.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);
@@ -206,7 +206,7 @@ public record StoredRevisions(
         return warnings;
     }
 
-    /** Stores the first configuration revision. Apply the revision first, so that a faulty one is never stored. */
+    /** Stores the first configuration revision. Call this after applying it, so that a faulty one is never stored. */
     void storeFirst(Desired own) {
         try {
             if (revision.isPresent() && files.list().isEmpty()) {

@@ -72,8 +72,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs that other nodes hold, by proxy number. A VIP outside the local subnets is routed via a VRRP
-     * address, which could be that of any instance. It counts as this node's VIP while any instance here is master.
+     * Returns the VIPs that other nodes hold, by proxy number. For a VIP outside the local subnets, it is unknown which
+     * VRRP instance receives its traffic. Such a VIP counts as this node's while this node is master of any instance.
      */
     private static Map<Integer, IpAddress> foreignVips(
             Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {

@@ -25,10 +25,10 @@ public final class EmptyGroups {
                 .toList();
     }
 
-    /** Whether a group has no usable target. Ignores targets that no VIP's clients can reach. */
+    /** Whether a group has no usable target. Ignores targets in an address family that the proxy does not use. */
     private static boolean hasNoUsableTarget(ProxyStatus proxy, List<TargetStatus> group) {
         if (group.stream().noneMatch(EmptyGroups::isLastResort)) {
-            return false; // the usual case, which is checked every second for each group
+            return false; // a shortcut for the usual case, because this runs every second for each group
         }
         List<IpAddress> vips = proxy.proxy().listen().addresses();
         boolean isTranslated = proxy.proxy().crossesFamilies()

@@ -39,7 +39,7 @@ public final class MissingVips {
     private final VipOwnerRecord stored;
     private final Map<IpAddress, Holding> held;
 
-    /** Whether a VRRP daemon was ever seen. It stays true, so that {@link #isAlone} is false after keepalived stops. */
+    /** Whether a VRRP daemon was ever seen. If so, this host is assumed to have a peer even after the daemon stops. */
     private boolean hasSeenVrrp;
 
     private boolean areRolesStale;
@@ -103,7 +103,7 @@ public final class MissingVips {
                             outages.add(new Outage(Kind.VIP_MISSING, vip.toString(), UnansweredAddresses.text(vip))));
         }
         Map<IpAddress, Holding> toStore = new TreeMap<>(held);
-        // Save only on-link VIPs. After a restart, an off-link VIP may be routed here, so its absence is no fault.
+        // Save only on-link VIPs. Others can be routed to this host, so their absence after a restart is no fault.
         toStore.keySet().removeIf(vip -> !host.isOnLink(vip));
         stored.write(toStore);
         return outages;

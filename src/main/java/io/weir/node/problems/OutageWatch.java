@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls each problem detector once a second. A problem becomes an outage when it has lasted for {@link Kind#patience}.
- * The outage ends when the detector stops reporting the problem. Both events are logged.
+ * Polls each problem detector once a second. A problem is reported once it has lasted for the delay
+ * {@link Kind#patience}, and is cleared when the detector no longer finds it. Both events are logged.
  */
 public final class OutageWatch implements AutoCloseable {
 
@@ -62,7 +62,7 @@ public final class OutageWatch implements AutoCloseable {
                         .toList());
     }
 
-    /** Returns a supplier for detectors that calls {@code reader} at most once per poll, unless that call fails. */
+    /** Caches the result of {@code reader} for one poll, so that detectors can share it. Failures are not cached. */
     public synchronized <T> Supplier<T> oncePerPoll(Supplier<T> reader) {
         Map<Supplier<T>, T> result = new HashMap<>();
         resultsOfPoll.add(result);

@@ -21,10 +21,6 @@ public final class ManagementServers implements AutoCloseable {
     /** A validated change of settings. The caller runs either {@code commit} or {@code undo}. */
     record PreparedChange(Runnable commit, Runnable undo) {}
 
-    /**
-     * @param startAdmin starts an admin API server
-     * @param startMetrics starts a metrics server
-     */
     public ManagementServers(
             Function<AdminApi, AdminServer> startAdmin, Function<ControlPlane.Metrics, MetricsServer> startMetrics) {
         this.startAdmin = startAdmin;

@@ -112,7 +112,7 @@ public final class NodeRecord {
         }
     }
 
-    /** Adds the API keys from the last reload, if this user may read them (root or the node's user). */
+    /** Adds the API keys from the node's saved configuration, which only root and the node's user may read. */
     private static NodeLocation reloaded(NodeLocation node) {
         try {
             return NodeLocation.of(

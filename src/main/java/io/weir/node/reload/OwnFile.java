@@ -32,7 +32,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** A refusal within this time suggests a conflict with another node's change. Only such refusals are retried. */
+    /** A refused change is retried only if it failed within this time, which suggests a conflict with another node. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -91,8 +91,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long began = System.nanoTime();
             try {
-                // First store the lists that are in use, so that a rollback can restore them. They are missing from the
-                // current revision if an earlier version of Weir wrote it.
+                // First store the old allow and deny lists, so that a rollback can restore them. A revision that an
+                // earlier version of Weir wrote does not contain the lists.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

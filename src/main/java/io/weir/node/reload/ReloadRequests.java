@@ -21,7 +21,7 @@ public final class ReloadRequests implements AutoCloseable {
             Thread.ofPlatform().name("weir-reload").daemon().unstarted(() -> Interrupts.await(this::run));
     private boolean closed;
 
-    /** @param reload runs a reload, and receives the reasons for the log; must not throw */
+    /** @param reload runs a reload; its argument is the reason to log. It must not throw */
     public ReloadRequests(Consumer<String> reload) {
         this.reload = reload;
     }

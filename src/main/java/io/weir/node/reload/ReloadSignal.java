@@ -15,7 +15,7 @@ public final class ReloadSignal {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_MS = 10;
 
-    /** Matches if a process ignores SIGHUP (bit 0 of SigIgn). A JVM that inherits the bit cannot handle the signal. */
+    /** Matches if a process ignores SIGHUP (bit 0 of SigIgn). A JVM started with SIGHUP ignored never handles it. */
     private static final Pattern IGNORES_HANG_UP = Pattern.compile("SigIgn:.*[13579bdf]");
 
     private static final Pattern STOPPED = Pattern.compile("State:\\s+T .*");

@@ -41,8 +41,9 @@ final class StateFile {
         }
 
         /**
-         * Whether to restore the state file with this header. True if the data path still exists or the host rebooted.
-         * Otherwise the operator detached the data path, so restore only if the configuration path is unchanged.
+         * Whether to restore a state file that has the header {@code earlier}. True if the data path is still pinned,
+         * or if the host has rebooted. In all other cases the operator has detached the data path, and the state is
+         * restored only if the configuration file has the same path as before.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());

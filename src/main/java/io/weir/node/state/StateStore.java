@@ -94,7 +94,7 @@ public final class StateStore implements AutoCloseable {
         return new StateFile.Origin(boot.isEmpty() ? "unknown" : boot, file, isAdopted);
     }
 
-    /** Whether an old Weir version without state files pinned the BPF maps. The state must then come from the maps. */
+    /** Whether the BPF maps were left by an old Weir version that wrote no state files, so only the maps have state. */
     public boolean isInherited() {
         return isAdopted && !hadHealthFile;
     }
@@ -119,7 +119,7 @@ public final class StateStore implements AutoCloseable {
                 .collect(Collectors.toSet());
         inherited.ifPresent(image -> InheritedWeights.explain(image, desired, checked, addresses, state, engine.now()));
         state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
-        // If no BPF programs were running, discard stored "healthy" results: an old check must not admit traffic.
+        // If no data path was running, discard stored "healthy" results: each target must pass a new check first.
         state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
         if (cluster.isEmpty()) {
             state.draining().clear();
@@ -166,8 +166,8 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        // After an upgrade, the old health file may hold the only copy of the drains that InheritedWeights inferred
-        // from the old maps. So overwrite that file only after decisions.write() has stored those drains.
+        // Write the health file last. After an upgrade, its old content may be the only record of the drains that were
+        // inferred from the old BPF maps, until decisions.write() above has stored them.
         observations.write(StoredState.observations(state));
     }
 

@@ -27,7 +27,7 @@ public final class KeepalivedFile {
     private final Set<Path> fifos = new HashSet<>();
     private final Map<IpAddress, String> devices = new LinkedHashMap<>();
 
-    /** The value of each keyword ("" if it has none), by VRRP instance. global_defs is stored as the instance "". */
+    /** Each VRRP instance's keywords and their values, which may be empty. The key "" holds global_defs. */
     private final Map<String, Map<String, String>> keywords = new HashMap<>();
 
     private boolean isUnderstood = true;

@@ -31,8 +31,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Describes a prediction of the data path in words, using the names and rules of the configuration. It makes no
- * decisions itself.
+ * Puts the data path's predicted handling of a connection into words, with the names and rules of the configuration.
+ * This class makes no decisions itself.
  */
 final class Explainer {
 
@@ -304,7 +304,7 @@ final class Explainer {
                 : "; packets are translated from IPv4 to IPv6";
     }
 
-    /** Adds the steps that describe fragmentation, the idle timeout and the failure of the connection's node. */
+    /** Explains what can happen later to the connection: fragmentation, an idle timeout, or a node failure. */
     private void addLaterEvents(Proxy proxy) {
         Settings settings = snapshot.settings().orElseThrow();
         if (question.protocol() == Protocol.UDP

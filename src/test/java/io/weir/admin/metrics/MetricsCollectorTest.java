@@ -78,7 +78,7 @@ class MetricsCollectorTest {
     }
 
     @Test
-    void a_filtered_scrape_finds_a_metric_that_had_no_sample_at_registration() {
+    void a_scrape_by_name_finds_a_metric_that_had_no_samples_when_the_collector_was_registered() {
         cluster = Cluster.NONE.status();
         registry.register(metrics.collector());
         assertThat(Collections.list(registry.metricFamilySamples()))

@@ -325,7 +325,7 @@ class MetricsTest {
     }
 
     @Test
-    void a_counter_does_not_decrease_when_its_target_gets_a_new_index() {
+    void a_counter_does_not_decrease_when_its_target_gets_a_new_index_in_the_bpf_maps() {
         read();
         counted.put(1, 0, 2);
         counted.connect(1, 1, 1, 0);

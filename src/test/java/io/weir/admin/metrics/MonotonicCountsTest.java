@@ -43,7 +43,7 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void the_oldest_removed_metric_is_forgotten_once_too_many_metrics_were_removed() {
+    void a_removed_metric_restarts_from_zero_if_over_16384_others_were_removed_after_it() {
         settle(Map.of(1, row(5, 50)));
         for (int i = 0; i <= 16_384; i++) {
             counts.settle(Map.of("other " + i, Map.of(1, row(1, 1))));

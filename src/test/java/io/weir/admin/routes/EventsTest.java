@@ -102,7 +102,7 @@ class EventsTest {
     }
 
     @Test
-    void a_reader_receives_health_and_weight_changes() throws IOException {
+    void an_event_stream_client_receives_health_and_weight_changes() throws IOException {
         try (Reader reader = new Reader("")) {
             force(false);
 
@@ -142,7 +142,10 @@ class EventsTest {
                 .containsExactly("healthy", "unhealthy");
     }
 
-    /** Waits for at least this many recent events. Their own thread records them, so a stream may have them first. */
+    /**
+     * Waits until the list of recent events has at least this many entries. A separate thread fills the list, so an
+     * event can reach a stream before it is listed.
+     */
     private JsonNode recentEvents(int count) {
         Await.until(
                 count + " events are recorded",
@@ -206,7 +209,7 @@ class EventsTest {
     }
 
     @Test
-    void a_reader_can_filter_by_kind() throws IOException {
+    void an_event_stream_client_can_filter_events_by_kind() throws IOException {
         try (Reader reader = new Reader("?kinds=weights")) {
             force(false);
             assertThat(reader.event().path("kind").asText()).isEqualTo("weights");
@@ -243,7 +246,7 @@ class EventsTest {
     }
 
     @Test
-    void a_slow_reader_is_disconnected_and_counted() throws Exception {
+    void a_slow_event_stream_client_is_disconnected_and_counted() throws Exception {
         try (Reader reader = new Reader("?kinds=connections")) {
             long deadline = System.nanoTime() + Duration.ofSeconds(120).toNanos();
             while (dropped() == 0 && System.nanoTime() < deadline) {

@@ -36,7 +36,7 @@ class RouteBacklogTest {
     }
 
     @Test
-    void too_many_unread_route_changes_are_dropped_only_when_further_changes_arrive() {
+    void an_oversized_backlog_of_route_changes_is_kept_until_the_next_change_arrives() {
         step(RouteBacklog.MAX_BEHIND + 1, "a");
         backlog.collect();
         assertThat(backlog.hasLost()).isFalse();

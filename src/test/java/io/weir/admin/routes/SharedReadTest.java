@@ -21,7 +21,7 @@ class SharedReadTest {
             new SharedRead<>(readings::incrementAndGet, Duration.ofNanos(100), now::get);
 
     @Test
-    void calls_within_the_maximum_age_share_one_read() {
+    void a_value_is_read_once_and_cached_until_its_maximum_age() {
         assertThat(shared.get()).isEqualTo(1);
         now.addAndGet(99);
         assertThat(shared.get()).isEqualTo(1);

@@ -72,7 +72,7 @@ class TargetsTest {
     }
 
     @Test
-    void a_circuit_is_opened_and_closed_by_hand() {
+    void a_circuit_breaker_can_be_opened_and_closed_manually() {
         assertThat(rig.send("POST", "/api/v1/circuits/10.0.0.1:8080/open", Optional.empty())
                         .statusCode())
                 .isEqualTo(200);

@@ -131,7 +131,7 @@ class AccessTest {
 
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void a_pipe_is_refused_as_a_key_file() throws Exception {
+    void a_named_pipe_is_refused_as_an_api_key_file() throws Exception {
         Path pipe = directory.resolve("key");
         new ProcessBuilder("mkfifo", "-m", "600", pipe.toString())
                 .inheritIO()

@@ -117,7 +117,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void a_named_origin_may_write_even_if_the_wildcard_is_also_allowed() {
+    void an_explicitly_listed_origin_may_write_even_if_the_list_also_has_a_wildcard() {
         Authenticator callers = callers(Optional.empty(), "*", "https://ops.example");
         assertThat(answer(callers, Access.WRITE, caller("::1", "Origin", "https://ops.example")))
                 .isEqualTo("WRITE");

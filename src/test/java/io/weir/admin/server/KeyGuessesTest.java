@@ -70,7 +70,7 @@ class KeyGuessesTest {
     }
 
     @Test
-    void a_repeated_wrong_key_causes_no_lockout() {
+    void repeating_the_same_wrong_key_causes_no_lockout() {
         for (int i = 0; i < 1000; i++) {
             assertThat(attempt("198.51.100.7", "the-old-key")).isEqualTo(WRONG);
         }

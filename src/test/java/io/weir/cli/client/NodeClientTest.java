@@ -114,7 +114,7 @@ class NodeClientTest {
     }
 
     @Test
-    void an_empty_200_response_does_not_count_as_ready() throws IOException {
+    void a_200_response_with_an_empty_json_object_does_not_count_as_ready() throws IOException {
         NodeClient client = clientOf(exchange -> {
             exchange.sendResponseHeaders(200, 0);
             send(exchange, "{}");

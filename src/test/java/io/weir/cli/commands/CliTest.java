@@ -183,7 +183,7 @@ class CliTest {
     }
 
     @Test
-    void the_check_command_reports_a_startup_blocker_as_an_error_and_not_also_as_a_warning() {
+    void the_check_command_reports_a_problem_that_prevents_startup_only_once_as_an_error() {
         services.missing = List.of("no address", "no route");
         services.stoppers = List.of("no address");
         assertThat(run("check", "web.edn")).isEqualTo(ExitCode.USAGE);
@@ -274,7 +274,7 @@ class CliTest {
     }
 
     @Test
-    void a_missing_data_path_exits_with_3() {
+    void the_status_command_exits_with_3_if_no_data_path_is_pinned() {
         assertThat(run("status", "--pin-path", "/none")).isEqualTo(ExitCode.UNREACHABLE);
         assertThat(err.toString()).isEqualTo("weir: nothing is pinned under /none\n");
     }

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ConnectionsCommandTest extends NodeCommandFixture {
 
     @Test
-    void connections_are_filtered_by_the_node_and_fetched_in_pages() throws IOException {
+    void connections_are_filtered_on_the_server_and_fetched_in_pages() throws IOException {
         rig.flows.add(1250);
 
         assertThat(json("connections", "--json", "--limit", "1200")).hasSize(1200);

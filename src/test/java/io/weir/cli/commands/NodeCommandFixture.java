@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs commands against a real node over a data path in memory. */
+/** Runs CLI commands against a real node that has an in-memory fake of the data path. */
 abstract class NodeCommandFixture {
 
     static final String KEY = "not-so-secret";
