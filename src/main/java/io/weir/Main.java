@@ -30,8 +30,8 @@ public final class Main {
     }
 
     /**
-     * Whether stdout is a pipe or a socket. A write error is then not a failure: it only means that the reader, such as
-     * {@code head} or {@code grep -q}, has exited early.
+     * Whether stdout is a pipe or a socket. If it is, a write error is not a failure: it only means that the reader,
+     * such as {@code head} or {@code grep -q}, has exited early.
      */
     private static boolean isPiped() {
         try {

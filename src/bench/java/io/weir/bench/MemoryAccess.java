@@ -12,11 +12,12 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 
 /**
- * The time of one read from main memory whose address depends on the previous read. This is the machine's limit for a
- * lookup in a large table. Goals that have no competitor or release to compare with are multiples of this time.
+ * The time of one read from main memory whose address depends on the previous read. No lookup in a large table can be
+ * faster on this machine. If a performance goal cannot be compared with a competitor or an earlier release, it is
+ * stated as a multiple of this time.
  *
- * @param hugePages false if the kernel gave no huge pages. The time then includes page walks, which in a virtual machine
- *     can double it, and the goals are too easy
+ * @param hugePages false if the kernel gave no huge pages. The measured time then includes page table walks, which can
+ *     double it in a virtual machine. Goals based on that time are too easy to meet
  */
 record MemoryAccess(double nanos, boolean hugePages) {
 
@@ -36,12 +37,16 @@ record MemoryAccess(double nanos, boolean hugePages) {
     private static final int READS = 100_000;
     private static final int ROUNDS = 9;
 
-    /** Call this right after measuring the figure to compare with, because the speed of a shared machine varies. */
+    /**
+     * Measures the memory access time. Call this right after the benchmark whose result is compared with it, because
+     * the speed of a shared machine varies.
+     */
     static MemoryAccess measure() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment memory = arena.allocate((long) LINES * LINE_BYTES, HUGE_PAGE_BYTES);
             for (long line = 0; line < LINES; line++) {
-                // A linear congruential generator with a full period links all lines into one cycle without a stride.
+                // Link all cache lines into one pseudo-random cycle, so that the CPU cannot prefetch the next one. A
+                // linear congruential generator with a full period visits every cache line.
                 long next = (line * 1_664_525 + 1_013_904_223) % LINES;
                 memory.set(JAVA_LONG, line * LINE_BYTES, next * LINE_BYTES);
             }
@@ -50,12 +55,12 @@ record MemoryAccess(double nanos, boolean hugePages) {
             ThreadMXBean threads = ManagementFactory.getThreadMXBean();
             long at = 0;
             for (int round = 0; round < ROUNDS; round++) {
-                // CPU time, so that other load on the machine cannot make a goal easier.
+                // Measure CPU time, not elapsed time. Other load would inflate the result and so loosen the goals.
                 long start = threads.getCurrentThreadCpuTime();
                 at = follow(memory, at);
                 nanos[round] = (double) (threads.getCurrentThreadCpuTime() - start) / READS;
             }
-            // The fastest round is the limit. The first rounds also include the JVM's interpreter.
+            // Use the fastest round. The first rounds are slower, because the JIT compiler has not run yet.
             return new MemoryAccess(new Samples(nanos).min(), hugePages);
         }
     }
@@ -68,7 +73,7 @@ record MemoryAccess(double nanos, boolean hugePages) {
         return at;
     }
 
-    /** Returns the goal that a time in nanoseconds is at most that of {@code accesses} memory accesses. */
+    /** Creates the goal that {@code measuredNanos} must not exceed the time of {@code accesses} memory accesses. */
     Goal atMost(String what, double measuredNanos, double accesses) {
         String access = Numbers.text(nanos) + (hugePages ? " ns" : " ns, without huge pages");
         return Goal.atMost(what + " / memory access (" + access + ")", measuredNanos / nanos, accesses);

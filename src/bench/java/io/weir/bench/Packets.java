@@ -25,7 +25,7 @@ final class Packets implements Part {
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
-    /** The goal for a packet that is not for a listener, in memory accesses. */
+    /** The time limit for a packet that matches no listener, as a multiple of the time of one memory access. */
     private static final double UNMATCHED_ACCESSES = 0.43;
 
     static final int XDP_PASS = 2;
@@ -207,7 +207,7 @@ final class Packets implements Part {
         contenders.requireOnly(Reason.NONE);
     }
 
-    /** Compares SNI connections and connections with statistics to plain ones, in otherwise identical data paths. */
+    /** Measures the extra time per packet that SNI routing and statistics each add to a plain connection. */
     private void variants(Consumer<Row> rows, Turns turns, Driver driver, WeirTables.Wire wire, Addresses net) {
         int most = 1 << 17;
         int plainProgram = 1;
@@ -249,8 +249,8 @@ final class Packets implements Part {
 
     static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
         // The data path updates a flow's timestamp at most once a second. With few flows, almost no packet pays for
-        // this write. With many flows, each flow gets few packets per second, so many packets do. To measure the write
-        // in that case, backdate the timestamps first.
+        // this write. With many flows, each flow gets few packets per second, so many packets do. In that case,
+        // backdate the timestamps first, to include the write in the measurement.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
     }
 

@@ -8,12 +8,18 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Compares a datagram for a listener with {@code :per-datagram} with a SYN, which also has to choose a target. */
+/**
+ * Compares the cost of a UDP datagram under {@code :per-datagram} with the cost of a TCP SYN. For both, the data path
+ * has to choose a target.
+ */
 final class PerDatagram implements Part {
 
     private static final int CONNECTIONS = 1 << 20;
 
-    /** Many short turns share more of the machine's noise than a few long ones, and fill the table no further. */
+    /**
+     * The number of packets per burst. The compared workloads alternate in many short bursts, so that noise affects
+     * them equally. The total is no larger than with a few long bursts, so the flow table gets no fuller.
+     */
     private static final int PACKETS = 2_000;
 
     private static final int ROUNDS_FACTOR = 5;

@@ -29,7 +29,8 @@ final class PinnedWeir implements AutoCloseable {
      */
     PinnedWeir(String proxies, int connections) {
         this.pins = WeirProcess.pinPath("node");
-        // Remove the pins even if the benchmark is interrupted. The kernel then frees the programs when we exit.
+        // Remove the pinned BPF objects even if the benchmark is interrupted. The kernel then frees the programs when
+        // we exit.
         Runtime.getRuntime().addShutdownHook(cleaner);
         this.loadBalancer = LoadBalancer.start(parse(proxies, connections));
     }

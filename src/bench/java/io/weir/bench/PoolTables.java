@@ -54,7 +54,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         }
     }
 
-    /** Writes a TCP listener with this option, in NAT or full NAT. */
+    /** Writes a TCP listener to the BPF maps, with the balancing option {@code key}. The mode is NAT or full NAT. */
     void write(Key key, Mode mode) {
         try (Arena arena = Arena.ofConfined()) {
             targets();
@@ -69,7 +69,7 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         }
     }
 
-    /** Writes a TCP listener and a UDP listener with {@code :per-datagram}, both in this mode. */
+    /** Writes a TCP listener and a UDP listener with {@code :per-datagram}, both in the given forwarding mode. */
     void writePerDatagram(Mode mode) {
         targets();
         try (Arena arena = Arena.ofConfined()) {

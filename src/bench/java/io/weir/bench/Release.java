@@ -3,7 +3,7 @@ package io.weir.bench;
 
 import java.util.Locale;
 
-/** The releases with which goals compare this tree. */
+/** Earlier releases of Weir that serve as baselines for performance goals. */
 enum Release {
     F321F1A,
     DCE33878;

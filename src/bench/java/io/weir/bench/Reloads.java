@@ -13,7 +13,7 @@ final class Reloads implements Part {
     private static final int CHANGES = 2 * LargeConfig.PROXIES;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** The goal for one changed weight, in memory accesses. */
+    /** The time limit per changed weight, as a multiple of the time of one memory access. */
     private static final int WEIGHT_ACCESSES = 3_100;
 
     private int seed;

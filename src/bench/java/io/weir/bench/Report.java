@@ -35,7 +35,7 @@ final class Report {
         this.machine = machine;
     }
 
-    /** The directory for reports and their files. */
+    /** The output directory of the benchmarks. */
     static Path directory() {
         return Path.of(System.getProperty("weir.root", "."), "target", "bench");
     }

@@ -17,7 +17,10 @@ final class Router implements AutoCloseable {
     static final String BALANCER = "lb";
     static final String BACKEND = "backend";
 
-    /** The load balancer's interfaces are *_SIDE. Their veth peers on the client and the backend are *_END. */
+    /**
+     * The *_SIDE constants name the load balancer's interfaces. The *_END constants name their veth peers on the client
+     * and the backend.
+     */
     static final String CLIENT_SIDE = "client0";
 
     static final String SERVER_SIDE = "server0";
@@ -27,7 +30,7 @@ final class Router implements AutoCloseable {
     static final String CLIENT_MAC = "02:00:00:00:00:01";
     static final String BACKEND_MAC = "02:00:00:00:00:02";
 
-    /** The MAC of the load balancer on both sides. */
+    /** The MAC address of both of the load balancer's interfaces. */
     static final String BALANCER_MAC = "02:00:00:00:00:03";
 
     private final Namespaces namespaces;

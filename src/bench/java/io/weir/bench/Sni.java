@@ -25,8 +25,8 @@ final class Sni implements Part {
     private static final int CONNECTIONS = 64;
 
     /**
-     * This benchmark runs this many times the usual number of rounds. It needs more samples, because the cost per
-     * handshake is smaller than the measurement noise on a shared machine.
+     * The factor by which the usual number of rounds is multiplied. This benchmark needs more samples, because the cost
+     * per handshake is smaller than the measurement noise on a shared machine.
      */
     private static final int ROUNDS_FACTOR = 5;
 
@@ -128,7 +128,8 @@ final class Sni implements Part {
         for (Hook hook : Hook.values()) {
             double weir = added.median(hook.byName());
             double haproxy = added.median(HAPROXY);
-            // A negative added CPU time is measurement noise. It would give a ratio below the goal, so skip the goal.
+            // Noise can make the added CPU time negative. A negative ratio would always meet the goal, so do not check
+            // the goal in that case.
             added = weir > 0 && haproxy > 0
                     ? added.with(Goal.atMost(hook + " SNI / HAProxy", weir / haproxy, 0.4))
                     : added.noting(hook + ": too noisy to judge");

@@ -5,7 +5,7 @@ import io.weir.model.Plural;
 import java.util.List;
 import java.util.OptionalDouble;
 
-/** Measures the start of a node until it forwards, and its memory at that moment. */
+/** Measures how long a starting node takes until it forwards traffic, and how much memory it then uses. */
 final class Starts implements ControlBenchmark {
 
     private static final String START = "start to forwarding";

@@ -15,8 +15,8 @@ final class Sweep implements AutoCloseable {
     private static final int SLICES = 256;
 
     /**
-     * The number of full table scans to average. The measured time includes part of one more scan, and averaging keeps
-     * that error small.
+     * The number of full table scans to average. The measurement does not begin and end exactly at a scan boundary, and
+     * averaging keeps the resulting error small.
      */
     private static final int ROUNDS = 8;
 

@@ -208,7 +208,8 @@ final class Sync implements Part {
                         "lag at " + perSecond + " connections/s, median", "ms", NODE, millis(status.lagMedian())));
                 Row row =
                         Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", NODE, millis(status.lag99()));
-                // At the low rate, the lag comes from the polling intervals, not from CPU time.
+                // At 50 connections/s, the polling intervals determine the lag, not CPU speed, so the goal is a fixed
+                // time.
                 rows.accept(row.with(
                         perSecond == 50
                                 ? Goal.atMost(NODE, row.median(NODE), 10)

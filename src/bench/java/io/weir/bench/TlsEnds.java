@@ -69,7 +69,7 @@ final class TlsEnds {
         }
     }
 
-    /** Builds the programs, makes a certificate and records a handshake, all in this directory. */
+    /** Builds the programs, makes a certificate and records a handshake, all in the directory {@code files}. */
     TlsEnds(Site site, Path files) {
         this.site = site;
         this.files = files;

@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Measures several BPF programs alternately, over many rounds. The time of an empty program is subtracted from each
- * result, to remove the overhead of the benchmark itself.
+ * Measures several BPF programs over many rounds, running each program once per round. The time of an empty program is
+ * subtracted from each result, to remove the overhead of the benchmark itself.
  */
 final class Turns {
 

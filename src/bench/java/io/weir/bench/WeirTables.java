@@ -55,7 +55,7 @@ final class WeirTables implements AutoCloseable {
     /** The size of the Maglev lookup table. Weir would choose this size for 1,000 targets. */
     private static final int SLOTS = 65537;
 
-    /** A target group's offset in the map {@code slots}, divided by this number, is its offset in {@code members}. */
+    /** Divide a target group's offset in the BPF map {@code slots} by this to get its offset in {@code members}. */
     private static final int SLOTS_A_MEMBER = 16;
 
     static final int TCP = 6;
@@ -185,7 +185,7 @@ final class WeirTables implements AutoCloseable {
         }
     }
 
-    /** Prepares the tables for full NAT. The source addresses get the numbers from 1 to {@code count}. */
+    /** Prepares the tables for full NAT. Registers {@code count} source addresses, with IDs starting at 1. */
     void addSources(Addresses servers, int count) {
         PortIndex.create(objects.maps(), sizes);
         try (SettingsTable settings = new SettingsTable(map(MapShape.SETTINGS))) {
@@ -226,7 +226,7 @@ final class WeirTables implements AutoCloseable {
         FlowRecords.Hop.MTU.set(hop, 1500);
     }
 
-    /** Returns the nonzero packet counters, keyed by the reason why the packets were forwarded, passed or dropped. */
+    /** Returns the nonzero packet counters by reason code, which says why a packet was forwarded, passed or dropped. */
     private Map<Reason, Long> reasons() {
         Map<Reason, Long> counts = new EnumMap<>(Reason.class);
         BpfMap verdicts = map(MapShape.VERDICTS);

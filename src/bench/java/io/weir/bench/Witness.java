@@ -34,7 +34,7 @@ final class Witness implements AutoCloseable {
         return services.lookup(service(address), ServiceAbi.Service.LAYOUT.allocate(arena));
     }
 
-    /** Returns the offset of a listener's default lookup table, which changes whenever its targets or weights do. */
+    /** Returns the offset of a listener's default Maglev table. The offset changes with the targets or weights. */
     long slots(String address) {
         return slices.readLong(2 * ServiceAbi.Service.GROUP.getInt(known(address)), 0);
     }

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
-/** Hides a configuration's secrets from admin API callers, and restores them when a caller sends it back. */
+/** Hides secrets from admin API callers, and restores them in a configuration that a caller sends back. */
 public final class HiddenSecrets {
 
     private static final String KEY = "api-key";
@@ -37,7 +37,7 @@ public final class HiddenSecrets {
         return complete(tree, path -> find(known, List.of(path.split("\\."))));
     }
 
-    /** Fills in the secrets that the tree lacks. The function {@code secret} looks up a secret by its key path. */
+    /** Adds missing secrets to a configuration tree. The function {@code secret} looks one up by its key path. */
     public static Object complete(Object tree, Function<String, Optional<Object>> secret) {
         Object whole = tree;
         for (String path : Secrets.PATHS) {

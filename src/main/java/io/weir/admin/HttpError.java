@@ -82,7 +82,6 @@ public final class HttpError extends RuntimeException {
         return new ErrorView(String.valueOf(getMessage()), code, details);
     }
 
-    /** Converts any exception to an error response. */
     public static HttpError of(Exception failed, Supplier<Snapshot> status) {
         return switch (failed) {
             case HttpError refusal -> refusal;

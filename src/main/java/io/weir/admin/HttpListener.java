@@ -72,7 +72,6 @@ public record HttpListener(String name, String configKey, IpAddress bind, int po
                 failure);
     }
 
-    /** Sends a complete response, and then closes the connection. */
     public static void sendAndClose(Response response, int status, String type, byte[] body, Callback callback) {
         response.setStatus(status);
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, type);

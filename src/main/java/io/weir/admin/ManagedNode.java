@@ -38,7 +38,7 @@ import java.util.function.Supplier;
  * @param stats connection statistics
  * @param diagnosis troubleshooting tools: lists failed connections, explains decisions and traces packets
  * @param cluster the node's cluster
- * @param notices subscribes to changes of targets, VIPs and peers; its argument is the queue size
+ * @param notices subscribes to changes of targets, VIPs and peers, given the size of the subscriber's queue
  * @param reload reloads the configuration; empty if the node has no configuration file
  * @param configurations the configuration's revision history, and how it differs from the peers' configurations
  * @param vips the node's role in each VRRP instance
@@ -80,7 +80,7 @@ public record ManagedNode(
         return operations.status().settings().orElse(Settings.DEFAULT);
     }
 
-    /** Finds a proxy, or throws. Handlers call this first, to report an unknown proxy before any error in the body. */
+    /** Finds a proxy, or throws. Call this before parsing the request body, so an unknown proxy is reported first. */
     public ProxyStatus proxy(String name) {
         return operations.proxies().find(name).orElseThrow(() -> RefusedException.unknownProxy(name));
     }
@@ -127,7 +127,7 @@ public record ManagedNode(
         Outcome sent(Object tree, boolean dry);
     }
 
-    /** Gives access to a node's configuration revisions, and compares its configuration with peers and its file. */
+    /** Provides a node's configuration revisions, and compares its running configuration with its peers and file. */
     public interface Configurations {
 
         /** The node's history of configuration revisions; empty unless {@code :revisions} is enabled. */

@@ -25,7 +25,7 @@ public interface Cluster {
         return status().behind();
     }
 
-    /** A node's display name: its configured ID, or else its host name. The ID is appended to a shared host name. */
+    /** Returns a node's configured ID, or else its host name. If two nodes share a host name, the ID is appended. */
     default String nameOf(NodeId node) {
         return node.name();
     }
@@ -63,9 +63,9 @@ public interface Cluster {
     }
 
     /**
-     * Exchanges shared target state and compares connections with all peers now. Waits until all live peers agree or
-     * {@link SyncResult#PATIENCE} has passed. The same exchange runs in the background with one peer every {@code
-     * :push-pull-interval-ms}. Throws RefusedException (NOT_NOW) if there is no cluster.
+     * Synchronizes target states and connections with all peers now. Waits until all live peers agree or the timeout
+     * {@link SyncResult#PATIENCE} expires. The same exchange runs in the background with one peer every
+     * {@code :push-pull-interval-ms}. Throws RefusedException (NOT_NOW) if there is no cluster.
      */
     SyncResult synchronise();
 

@@ -19,7 +19,7 @@ import java.util.TreeSet;
  * @param insecure whether this node runs without keys on an address that other hosts can reach
  * @param keys the number of keys in the keyring; 0 if links are not encrypted
  * @param behind the state that this node must still receive before it is ready; empty after its first synchronization
- * @param trouble why this node could not join the cluster, or, if it has no peers, which seeds do not answer
+ * @param trouble why this node could not join the cluster, or which seeds do not answer if it has no peers
  * @param facts the progress of sharing health, circuit and drain states with peers
  * @param flows the state of connection replication; NONE if disabled
  * @param promoted the number of connections taken over from peers since the data path was loaded

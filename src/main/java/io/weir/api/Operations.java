@@ -42,7 +42,7 @@ public interface Operations extends AutoCloseable {
                 RefusedException.Reason.UNSUPPORTED, getClass().getName() + " does not implement sniRoutes");
     }
 
-    /** The SNI routes of all proxies that have some, by the proxy's name, in the order of the configuration. */
+    /** Maps proxy names to SNI routes, in configuration order. Proxies without SNI routes are omitted. */
     default Map<String, List<SniRouteStatus>> allSniRoutes() {
         Map<String, List<SniRouteStatus>> all = new LinkedHashMap<>();
         for (Snapshot.ProxyStatus status : status().proxies()) {

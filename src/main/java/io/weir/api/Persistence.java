@@ -23,7 +23,7 @@ public interface Persistence {
      * Selects entries of the persistence table. An empty field matches everything.
      *
      * @param proxy the proxy whose entries to select. An operation throws RefusedException if the proxy does not exist
-     *     (UNKNOWN_PROXY) or does not store its clients' servers (NOT_NOW).
+     *     (UNKNOWN_PROXY) or does not use this table (NOT_NOW).
      */
     record Filter(Optional<String> proxy, Optional<IpAddress> client, Optional<IpAddress> server) {
         public static final Filter ALL = new Filter(Optional.empty(), Optional.empty(), Optional.empty());

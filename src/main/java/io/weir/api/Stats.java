@@ -41,7 +41,7 @@ public interface Stats {
      * The traffic of each target since it was added to the data path. A counter that decreases was reset.
      *
      * @param targets the traffic over all proxies, including removed targets
-     * @param opened the number of new connections by proxy and target; pairs without any are absent
+     * @param opened the number of new connections by proxy and target; zero counts are omitted
      */
     record TargetTraffic(Map<Endpoint, Traffic> targets, Map<ProxyTarget, Long> opened) {
 

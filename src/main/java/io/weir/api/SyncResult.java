@@ -25,7 +25,7 @@ public record SyncResult(Set<NodeId> agreed, Set<NodeId> behind, Set<NodeId> gon
     }
 
     /**
-     * Classifies each peer as synchronized, behind, or gone.
+     * Classifies each peer as synchronized, not yet synchronized, or no longer alive.
      *
      * @param asked the peers that were alive at the start
      * @param living the peers that are alive now

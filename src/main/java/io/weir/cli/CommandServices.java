@@ -40,7 +40,7 @@ public interface CommandServices {
                         Optional.ofNullable(console.readLine("%s", question)).orElse(""));
     }
 
-    /** Like {@link #ask}, but returns empty at the end of input, so that callers do not repeat a question forever. */
+    /** Like {@link #ask}, but also returns empty at EOF, so that callers do not repeat a question forever. */
     default Optional<String> askUnlessEnded(String question) {
         return Optional.ofNullable(System.console())
                 .filter(Console::isTerminal)
@@ -68,12 +68,12 @@ public interface CommandServices {
     /** Whether a node with these settings would start from a stored configuration revision instead of its file. */
     boolean hasStoredRevision(Settings settings);
 
-    /** Returns the stored revision if configuration revisions are enabled. Otherwise returns {@code own}. */
+    /** Returns the configuration to run: the stored revision if {@code :revisions} is enabled, else {@code own}. */
     Desired served(Desired own, Path file);
 
     /**
-     * Redeems an invitation token at a node. Returns the cluster's keyring and a configuration file, separated by a NUL
-     * character.
+     * Sends an invitation token to a cluster node. Returns the cluster's keyring and a configuration file, separated by
+     * a NUL character.
      */
     String join(String node, String token);
 
@@ -86,13 +86,13 @@ public interface CommandServices {
      */
     List<String> stopsService(Path file, Desired desired);
 
-    /** Returns one line for each change in a valid file that the running node would refuse on a reload. */
+    /** Lists the changes in a valid configuration file that the running node would refuse to reload, one line each. */
     List<String> refusedByReload(Path file);
 
     /** Lists what the configuration needs but this host currently lacks, one line each. */
     List<String> missingOnHost(Desired desired);
 
-    /** Returns those problems of {@link #missingOnHost} that affect only some clients, or matter only in a failover. */
+    /** Returns the entries of {@link #missingOnHost} that affect only some clients, or matter only in a failover. */
     List<String> risksOnHost(Desired desired);
 
     /** Creates a configuration with one proxy. The target has the form {@code 10.0.0.1:80} or {@code [::1]:80}. */

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
  * A valid configuration file. Each list entry is a one-line message.
  *
  * @param refusals the reasons why {@code weir run} would refuse the file; empty if it would run
- * @param warnings settings that have no effect, or probably an unintended one
+ * @param warnings settings that have no effect, or whose effect is probably unintended
  * @param notes remarks that require no change
  * @param unusableFiles reads the configured keys and certificates, and returns an error for each invalid one; files
  *     that cannot be read here are skipped

@@ -68,7 +68,7 @@ public record StatusView(
     public record VerdictView(String verdict, String reason, long packets) {}
 
     /**
-     * @param listeners the proxy's listening addresses, shown in place of its name, which the BPF maps do not store
+     * @param listeners the proxy's listening addresses. They identify the proxy, as the BPF maps do not store its name
      * @param targets each target's share of new connections, in percent
      */
     public record SniRouteView(List<String> listeners, String sniHostname, SortedMap<String, Double> targets) {}

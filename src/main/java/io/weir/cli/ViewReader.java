@@ -72,7 +72,7 @@ public final class ViewReader {
         List<Class<?>> classes = new ArrayList<>();
         for (RecordComponent component : view.getRecordComponents()) {
             boolean unwrapped = component.getAccessor().isAnnotationPresent(JsonUnwrapped.class);
-            String key = kebab.translate(component.getName()).intern(); // Jackson interns field names too
+            String key = kebab.translate(component.getName()).intern(); // for fast lookups of Jackson's interned names
             Reader value = reader(component.getGenericType());
             components.add(unwrapped ? value : object -> value.read(object.path(key)));
             classes.add(component.getType());

@@ -77,7 +77,7 @@ final class AllowlistInput implements ObjectInput {
         return object;
     }
 
-    /** Reads an int. Except in a membership record, it is an element count and must not exceed the bytes left. */
+    /** Reads an int. Ints outside membership records are element counts, so they must not exceed the bytes left. */
     @Override
     public int readInt() throws IOException {
         int number = in.readInt();

@@ -27,11 +27,11 @@ import reactor.core.publisher.Sinks;
  * immediately, because scalecube does not need reliable delivery.
  *
  * <p>Whenever scalecube sends its member table to a node, this class also sends a copy to a few unreachable peers. This
- * lets the parts of a partitioned cluster find each other again, even if they contain no seed.
+ * lets the parts of a partitioned cluster find each other again, even if no part has a seed node.
  */
 final class LinkTransport implements Transport {
 
-    /** A fake seed address. When scalecube sends its member list there, the list goes to unreachable peers instead. */
+    /** A fake seed address. A member list that scalecube sends to it is redirected to the unreachable peers. */
     static final String MISSING = "missing:1";
 
     /** The limit for queued messages, far above normal load. Excess messages are dropped like lost packets. */

@@ -191,7 +191,7 @@ public final class Membership implements AutoCloseable {
         swim.gossip(content);
     }
 
-    /** Subscribes to received gossip. It is queued, because the receiving thread also answers pings. */
+    /** Subscribes to received gossip. A queue keeps subscribers from blocking the thread that also answers pings. */
     public Subscription<byte[]> subscribeToGossip(int capacity) {
         return gossips.subscribe(capacity);
     }
@@ -218,7 +218,7 @@ public final class Membership implements AutoCloseable {
         flows.share(exchange);
     }
 
-    /** Changes all links' keys and security requirements. Queued frames are kept if their peer meets the new ones. */
+    /** Changes the keys and security settings of all links. Queued frames are kept for peers that still qualify. */
     public void use(Keyring keyring, Cluster settings) {
         links.use(security(keyring, settings));
     }
@@ -268,7 +268,7 @@ public final class Membership implements AutoCloseable {
         return search.next(present().size() > 1, links);
     }
 
-    /** Returns why the seed nodes are unreachable, after {@code :push-pull-interval-ms} without any peer. */
+    /** Returns why the seeds are unreachable; empty unless this node was alone for {@code :push-pull-interval-ms}. */
     public Optional<String> alone() {
         return search.alone(links);
     }
@@ -306,7 +306,7 @@ public final class Membership implements AutoCloseable {
         flows.close();
     }
 
-    /** Returns the address of an older node that has this node's name. This node then cannot join until restarted. */
+    /** Returns the address of an older node with the same name, if any. It keeps this node out until a restart. */
     public Optional<PeerAddress> olderNamesake() {
         return clash.older();
     }
@@ -339,7 +339,7 @@ public final class Membership implements AutoCloseable {
             }
         }
 
-        /** Refuses data from a process whose node name another live node uses, because data is stored by node name. */
+        /** Refuses data from a peer whose name is taken by another live node, because data is stored by node name. */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {
             return kind == LinkKind.CONTROL || !peers.isTaken(peer.node(), peer.boot(), peer.address());

@@ -45,7 +45,7 @@ final class MissingPeers {
                 .toList();
     }
 
-    /** Forgets a removed peer's addresses. Its seed addresses are still contacted, in case a new node uses them. */
+    /** Forgets a removed peer's addresses. Any that are seeds are still contacted, as a new node may use them. */
     synchronized void forget(Predicate<PeerAddress> isOfPeer) {
         met.removeIf(isOfPeer);
         seeds.stream().filter(isOfPeer).forEach(forgottenSeeds::add);

@@ -23,7 +23,7 @@ public final class NodeNames {
 
     private final SequencedMap<NodeId, String> hosts = new LinkedHashMap<>();
 
-    /** The name of this host, as {@code hostname} prints it. InetAddress.getLocalHost() would query DNS. */
+    /** Returns this host's name from /proc, because InetAddress.getLocalHost() would query DNS. */
     public static Optional<String> ofThisHost() {
         try {
             return Optional.of(Files.readString(HOST_NAME).strip());

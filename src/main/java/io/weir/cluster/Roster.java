@@ -231,8 +231,9 @@ final class Roster {
     }
 
     /**
-     * Decides whether the right node answered at a dialed address. A node is always right at the address that it
-     * advertises or is known by. It is wrong at another member's address. Any node may answer elsewhere, as at a VIP.
+     * Decides whether to keep a connection, given the node that answered at the dialed address. The node is accepted at
+     * its own advertised or known address, and refused at another member's address. At any other address, such as a
+     * VIP, a new node is accepted, but a known member is reached at its own address instead.
      *
      * @param own the address that the answering node advertises
      */

@@ -224,7 +224,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** Sets the predicate that says whether this node has replicas of a peer's flows that still await a takeover. */
+    /** Sets the test for whether this node holds replicated flows of a peer that no node has taken over yet. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }
@@ -249,7 +249,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(exchange::isReady);
     }
 
-    /** Returns the peers that this node has not synchronized with since they joined or {@link #exchangeWithAll} ran. */
+    /** Returns the peers not yet synchronized since they joined, or since the last {@link #exchangeWithAll} call. */
     public Set<NodeId> unsynchronizedPeers() {
         return locked(exchange::unsynchronizedPeers);
     }

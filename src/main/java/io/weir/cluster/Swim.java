@@ -113,7 +113,7 @@ final class Swim implements AutoCloseable {
         }
     }
 
-    /** Returns ", hostname," or "" for an error message. UnknownHostException does not provide the name. */
+    /** Returns this host's name between commas, or "" if unknown. UnknownHostException does not provide the name. */
     private static String ownName() {
         return NodeNames.ofThisHost().map(name -> ", " + name + ",").orElse("");
     }
@@ -180,8 +180,7 @@ final class Swim implements AutoCloseable {
                     case LEAVING -> listener.leaves(boot);
                     case REMOVED -> listener.removed(boot);
                     case UPDATED -> {
-                        // Metadata updates are ignored, because the only metadata is the node's name, which never
-                        // changes.
+                        // Ignore metadata updates: the only metadata is the node's name, which never changes.
                     }
                 }
             } catch (IllegalArgumentException malformed) {

@@ -102,8 +102,8 @@ public final class Changes {
         if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> current) {
             both(old, current).forEach(key -> compare(Paths.key(path, key), old.get(key), current.get(key)));
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // Report each SNI route of an added or removed list separately. As one change, the list would be truncated
-            // in the output. A list of source routes stays one change, because API clients expect the list's path.
+            // Report each route of an added or removed :sni-routes list separately, or the output would truncate the
+            // list. Do not split :source-routes likewise, because API clients expect one change for that list.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (before instanceof List<?> earlier
                 && after instanceof List<?> later

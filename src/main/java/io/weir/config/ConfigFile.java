@@ -96,7 +96,7 @@ public final class ConfigFile {
         return text(file, MAX_BYTES);
     }
 
-    /** Reads a saved configuration revision. It embeds its :allow and :deny files, so the size limit is doubled. */
+    /** Reads a saved configuration revision, with twice the usual size limit, as it embeds :allow and :deny files. */
     public static String revisionText(Path file) {
         return text(file, 2 * MAX_BYTES);
     }

@@ -22,7 +22,7 @@ public final class ConfigText {
         return indented(ConfigTree.of(desired), 0) + "\n";
     }
 
-    /** Formats the whole configuration as one line, because indentation can make it five times as long. */
+    /** Formats the whole configuration as one line. The indented form can be five times as large. */
     public static String compact(Desired desired) {
         return line(ConfigTree.of(desired));
     }

@@ -42,7 +42,7 @@ public final class KeyTable {
     /**
      * A table row that describes one configuration key, in Markdown.
      *
-     * @param key the key with the keys of its enclosing maps, as in {@code :listen :port}
+     * @param key the key, preceded by the keys of its enclosing maps, as in {@code :listen :port}
      * @param missing the text of the "default" column: what applies if the key is missing, and the allowed range
      */
     public record Row(String key, String meaning, String missing) {}

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 
 /**
  * Splits a configuration into a shared part and a local part. The shared part (the proxies and the {@link #COMMON}
- * settings) is replicated to all cluster nodes. Each version of it is called a revision.
+ * settings) is replicated to all cluster nodes. Each version of the shared part is called a revision.
  */
 public final class SharedText {
 
@@ -83,12 +83,12 @@ public final class SharedText {
     }
 
     /**
-     * Parses the cluster-wide part of a configuration, and combines it with this node's local settings. Each :allow or
-     * :deny file is read from the first of these that has it: a copy embedded in the text, {@code known} (the files
-     * already loaded), the disk.
+     * Parses the cluster-wide part of a configuration, and combines it with this node's local settings. An :allow or
+     * :deny file is looked up first among the copies embedded in the text, then in {@code known} (the files already
+     * loaded), and last on disk.
      *
      * @param own this node's settings; the text may repeat a local setting, but not change it
-     * @param lists the only directory from which the text may load prefix files, since it comes from a remote sender
+     * @param lists the only directory from which :allow and :deny files may be read, as the text is untrusted
      * @throws ConfigException if the text is invalid
      */
     public static ConfigFile read(
@@ -124,7 +124,7 @@ public final class SharedText {
                 .orElseGet(() -> PrefixFiles.read(file));
     }
 
-    /** Whether a file is in the directory {@code lists}. A remote configuration may name only such files. */
+    /** Whether a file is in the directory {@code lists}. A configuration sent over the network may use no others. */
     public static boolean mayRead(String file, Optional<Path> lists) {
         return !file.contains("..")
                 && lists.filter(directory -> file.startsWith(directory + "/")).isPresent();

@@ -25,7 +25,7 @@ public final class CheckLatencies {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }
 
-    /** Visits the durations of the given targets, in their order. Discards the data of all other targets. */
+    /** Passes each target in {@code present} to the visitor with its histogram. Discards all other histograms. */
     void forEach(Set<ProxyTarget> present, BiConsumer<ProxyTarget, Histogram> visitor) {
         targets.keySet().retainAll(present);
         present.forEach(

@@ -72,7 +72,7 @@ final class DataPathMetrics {
         });
     }
 
-    /** Adds the usage of source NAT ports by target, because each target can use all ports of each source address. */
+    /** Adds the source NAT port usage. It is reported per target, because each target has its own pool of ports. */
     private void addSourcePorts(Page page, Snapshot snapshot, Map<ProxyTarget, MetricTarget> backends) {
         MetricFamily used = page.gauge(
                 "lb_source_ports_used",

@@ -17,7 +17,7 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
 
         record Value(List<String> labelValues, double value) implements Sample {}
 
-        /** The distribution is fetched only for output, because the buckets of all targets would take megabytes. */
+        /** A histogram sample. Its buckets are fetched lazily, because those of all targets would take megabytes. */
         record Times(List<String> labelValues, Supplier<Distribution> distribution) implements Sample {}
     }
 
@@ -72,7 +72,7 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
         return time.toNanos() / 1e9;
     }
 
-    /** Estimates the heap size of the samples. */
+    /** Estimates how many bytes of heap the samples take. */
     long bytes() {
         return samples.size() * (type == Type.HISTOGRAM ? 600L : 150L);
     }

@@ -54,7 +54,7 @@ public final class Metrics {
 
     /**
      * @param answers the handshake latencies of targets
-     * @param resolved whether the last lookup of a host name found addresses; empty if the name is not refreshed
+     * @param resolved whether a host name's last DNS lookup found addresses; empty if it is not looked up regularly
      * @param vips this node's role in each VRRP instance
      * @param refusedCalls the number of denied admin API requests, by reason
      */

@@ -67,8 +67,8 @@ final class MetricsPage extends Handler.Abstract {
     }
 
     /**
-     * Reads the metrics and reserves heap memory for them. Their size is unknown in advance, so reading comes first.
-     * The method is synchronized, so that at most one scrape at a time uses memory that is not yet reserved.
+     * Reads the metrics and reserves heap memory for them. The reservation comes last, because it needs their size. The
+     * method is synchronized, so that at most one scrape at a time uses memory that is not yet reserved.
      */
     private synchronized Reading read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {

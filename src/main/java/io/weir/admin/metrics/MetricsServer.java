@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the metrics on their own port, without authentication. Each connection serves one request and is closed after a few
- * seconds.
+ * Serves the metrics on their own port, without authentication. Each connection serves one request and is closed after
+ * a few seconds.
  */
 public final class MetricsServer implements AutoCloseable {
 
@@ -26,7 +26,7 @@ public final class MetricsServer implements AutoCloseable {
     /** One thread for each scrape in progress, and two for the sockets. Idle threads exit. */
     private static final int THREADS = CONNECTIONS + 2;
 
-    /** A connection's timeout is extended if it transferred this many bytes since the last check. */
+    /** A connection's timeout restarts if at least this many bytes were sent during the last timeout period. */
     private static final long PROGRESS_BYTES = 8 << 20;
 
     private final Server server;

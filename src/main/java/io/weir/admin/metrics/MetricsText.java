@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Writes metrics in the text formats of Prometheus and OpenMetrics. The library's own writer takes five times as long for the
- * histograms of a thousand targets, because it makes an object for each sample and writes single characters.
+ * Writes metrics in the text formats of Prometheus and OpenMetrics. The Prometheus client library takes five times as
+ * long for 1,000 targets' histograms, as it makes an object per sample and writes single characters.
  */
 final class MetricsText {
 
@@ -35,7 +35,7 @@ final class MetricsText {
     private final Consumer<ByteBuffer> parts;
     private final Map<Duration, byte[]> bounds = new HashMap<>();
 
-    /** The text so far. Without the C2 compiler, an array is several times faster than a StringBuilder. */
+    /** The output buffer. Without the JVM's C2 compiler, an array is several times faster than a StringBuilder. */
     private byte[] text = new byte[2 * PART_BYTES];
 
     private int length;
@@ -138,7 +138,6 @@ final class MetricsText {
         }
     }
 
-    /** Writes a sample's value, and ends the line. */
     private void end(double value) {
         put(' ');
         long whole = (long) value;
@@ -167,7 +166,7 @@ final class MetricsText {
         text[length++] = (byte) ascii;
     }
 
-    /** Appends bytes, and leaves room for the few single characters that may follow. */
+    /** Appends bytes, and reserves a few more, so that single characters can be appended without a size check. */
     private void put(byte[] bytes) {
         if (length + bytes.length + Long.BYTES > text.length) {
             text = Arrays.copyOf(text, 2 * (text.length + bytes.length));

@@ -17,7 +17,7 @@ import java.util.Objects;
  */
 final class MonotonicCounts<K, S> {
 
-    /** The maximum number of removed targets or proxies to keep counts for, in case they are configured again. */
+    /** How many removed targets or proxies keep their counts, so that the counts resume if they are added again. */
     private static final int REMEMBERED = 16_384;
 
     private final int numbers;
@@ -29,7 +29,7 @@ final class MonotonicCounts<K, S> {
         this.numbers = numbers;
     }
 
-    /** The counts of one key. They are updated in place, so a scrape leaves little garbage in the old generation. */
+    /** The counters of one target or proxy. They are updated in place, so a scrape leaves little long-lived garbage. */
     private static final class Account<S> {
 
         /** The accumulated counts from data path slots that were removed or reset. */

@@ -41,8 +41,8 @@ final class TrafficMetrics {
     private final MonotonicCounts<ProxyTarget, Place> proxyVolumes = new MonotonicCounts<>(4);
 
     /**
-     * @param snapshots supplies the node's current state. It is called again after the counters are read. If a target
-     *     index has been given to another target in between, that index's counters are skipped.
+     * @param snapshots supplies the node's current state. It is called before and after the counters are read. Counters
+     *     are skipped if their target index was reassigned to another target between the two calls.
      */
     TrafficMetrics(Supplier<Snapshot> snapshots, DataPathCounts counts, Latencies latencies) {
         this.snapshots = snapshots;
@@ -72,7 +72,7 @@ final class TrafficMetrics {
     private void addTargetTraffic(Page page, Map<Integer, Endpoint> targets, Map<Integer, Traffic> traffic) {
         Map<Endpoint, Map<Integer, long[]>> rows = LinkedHashMap.newLinkedHashMap(targets.size());
         List<Map.Entry<Integer, Endpoint>> sorted = new ArrayList<>(targets.entrySet());
-        sorted.sort(Map.Entry.comparingByValue()); // indices mostly follow the addresses, so this is cheap
+        sorted.sort(Map.Entry.comparingByValue()); // cheap, because the list is nearly sorted already
         for (Map.Entry<Integer, Endpoint> target : sorted) {
             Traffic of = traffic.get(target.getKey());
             if (of != null) {

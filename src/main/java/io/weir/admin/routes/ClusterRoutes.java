@@ -153,8 +153,8 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
     }
 
     /**
-     * Returns a warning if the node uses BGP and a source address outside the source networks. Replies to that address
-     * reach only this node. So its connections still depend on this node after a peer has taken over the VIPs.
+     * Returns a warning if the node uses BGP and has a source NAT address outside the announced source networks.
+     * Replies to such an address reach only this node, so connections that use it need this node even after a failover.
      */
     private String fullNatWarning() {
         BgpStatus bgp = node.bgp().get();

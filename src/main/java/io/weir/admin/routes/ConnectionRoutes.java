@@ -83,8 +83,8 @@ public record ConnectionRoutes(ManagedNode node) {
     }
 
     /**
-     * @param next the value of {@code ?after} for the next page; null on the last page. It is written first, so that a
-     *     caller can request the next page while it parses this one.
+     * @param next the value of {@code ?after} for the next page; null on the last page. This field comes first in the
+     *     JSON, so that a caller can request the next page while still parsing the current one.
      */
     @JsonPropertyOrder("next")
     public record PageView(List<ConnectionView> connections, Optional<String> next) {}
@@ -94,7 +94,7 @@ public record ConnectionRoutes(ManagedNode node) {
      * @param target the target's address; null if none was chosen
      * @param failure the kind of failure, as in {@code lb_failed_connections_total}
      * @param reason the data path's more specific reason, if any; {@code retried} if another target was tried
-     * @param pending whether the handshake has not timed out yet, so that no failure counter includes it
+     * @param pending whether the handshake has yet to time out; until it does, it is not in the failure counters
      */
     public record FailedView(
             String time,

@@ -150,7 +150,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
     }
 
     /**
-     * Streams traced packets to the caller.
+     * Streams traced packets to the HTTP client.
      *
      * @param hasProxy whether the traced proxy still exists. The trace ends when the proxy is removed, because a new
      *     proxy with the same name would have another ID.

@@ -135,7 +135,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** The notices held back until earlier route changes are sent, so that a weight change follows its cause. */
+        /** Events that wait until earlier route changes are sent, so that no weight event precedes its cause. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(Set<String> kinds) {
@@ -207,7 +207,7 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    /** Returns a condition that stays true until the next call of {@link #disconnectAll} or {@link #close}. */
+    /** Returns a check of whether a stream may stay open. {@link #disconnectAll} and {@link #close} make it false. */
     BooleanSupplier admitted() {
         int before = disconnections.get();
         return () -> !closed && disconnections.get() == before;
@@ -287,8 +287,8 @@ public final class EventStreams implements AutoCloseable {
         }
 
         /**
-         * Moves new route changes from the subscription to the backlog. A background thread must call this method too,
-         * because the thread that serves the client cannot call it while blocked in a socket write.
+         * Moves new route changes from the subscription to the backlog. A background thread must also call this method,
+         * because the client's own thread may be blocked in a socket write.
          */
         synchronized void collect() {
             for (List<RouteChange> step : subscription.take(Integer.MAX_VALUE)) {

@@ -153,7 +153,7 @@ public record ProbeRoutes(ManagedNode node) {
         throw HttpError.invalid(name, "write a string");
     }
 
-    /** The target's configured check, even if health checks are disabled. */
+    /** Returns the target's configured health check, even if health checks are disabled. */
     private Probe configured(String proxy, Endpoint target) {
         ProxyStatus status = node.proxy(proxy);
         return status.allTargets()

@@ -27,8 +27,8 @@ public final class Request implements AutoCloseable {
     public static final int MAX_BODY = 4 << 20;
 
     /**
-     * The size limit for a body with a configuration text, which has up to 16 MiB plus JSON escapes. The limit is lower
-     * on a small heap, because parsing needs several times the body's size.
+     * The size limit for a body that holds a whole configuration: 16 MiB of text, plus room for JSON escapes. It is
+     * lower on a small heap, because parsing needs several times the body's size.
      */
     static final int MAX_REVISION_BODY = Math.clamp(Heap.LIMIT / 16, MAX_BODY, 24 << 20);
 
@@ -52,7 +52,7 @@ public final class Request implements AutoCloseable {
         leases.add(admission.reload());
     }
 
-    /** Waits until enough heap can be reserved to list all targets. Throws {@link HttpError} on timeout. */
+    /** Reserves heap memory for a response that lists all targets. Throws {@link HttpError} if the wait times out. */
     void admitRows() {
         leases.add(admission.rows(context.method() != HandlerType.GET && context.method() != HandlerType.HEAD));
     }

@@ -14,10 +14,10 @@ import java.util.function.Supplier;
  */
 public final class RequestMemoryLimits {
 
-    /** How long a request waits for free heap. It exceeds the time needed to reload the largest configuration. */
+    /** How long a request waits for free heap memory. This is longer than a reload of the largest configuration. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** The maximum heap needed for one byte of JSON, once it is parsed into a tree and a configuration. */
+    /** The maximum heap bytes that parsing needs per byte of a JSON request body. */
     private static final int BYTES_PER_BODY_BYTE = 40;
 
     /** The heap needed to list one target. */
@@ -37,7 +37,7 @@ public final class RequestMemoryLimits {
         return take(bodies, length * BYTES_PER_BODY_BYTE, "large bodies");
     }
 
-    /** Reserves the whole reload budget, because a reload or dry run builds a second configuration of unknown size. */
+    /** Reserves all heap set aside for reloads, as a reload or dry run builds a configuration of unknown size. */
     HeapShare.Lease reload() {
         return take(reloads, Heap.LIMIT, "reloads");
     }

@@ -24,8 +24,8 @@ public record RevisionRoutes(ManagedNode node) {
     private static final int MAX_CONFIRM_SEC = 86_400;
 
     /**
-     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} or {@code aside}. If both sides of a
-     *     partition made revisions, one side's are {@code lost}. They become {@code aside} once that is resolved
+     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} or {@code aside}. A revision is
+     *     {@code lost} if a conflicting one won after a network partition, and {@code aside} once that is resolved
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}
@@ -33,7 +33,7 @@ public record RevisionRoutes(ManagedNode node) {
     /** @param confirmSec the seconds left to confirm the newest revision before it is rolled back automatically */
     public record HistoryView(List<RevisionView> revisions, Optional<Long> confirmSec) {}
 
-    /** @param lists the contents of the client allow and deny lists, as EDN comments that a backup can include */
+    /** @param lists the client allow and deny lists, encoded as EDN comments so that a backup can include them */
     public record RevisionTextView(String id, String text, String lists) {}
 
     public record RevisionResultView(
@@ -164,7 +164,7 @@ public record RevisionRoutes(ManagedNode node) {
      * use an invitation to obtain the cluster's keys.
      */
     private InvitationView invite() {
-        of(node); // throws if revisions are off, because only with them may the API reveal cluster keys
+        of(node); // throws unless :revisions is enabled; otherwise the API must not reveal the cluster's keys
         AdminApi api = node.settings().control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
             throw new HttpError(

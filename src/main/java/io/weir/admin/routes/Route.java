@@ -146,7 +146,7 @@ public record Route(
         return answers(Shape.listOf(type)).by(call -> RouteResponse.ok(views.apply(call)));
     }
 
-    /** Wraps the handler to reserve heap for a response that lists all targets. The handler must be set already. */
+    /** Makes the route reserve heap for a response that lists all targets. Call this after setting the handler. */
     Route withRowMemory() {
         return by(call -> {
             call.admitRows();

@@ -76,7 +76,7 @@ public final class StatusRoutes {
      * @param sources the source addresses that targets see instead of the clients'
      * @param obstacles host settings that block traffic, and how to fix them; at most 30 s old
      * @param outages the current problems
-     * @param events counts of the clients of {@code GET events}
+     * @param events the numbers of connected and dropped clients of the event stream ({@code GET events})
      */
     public record StatusView(
             boolean running,
@@ -247,8 +247,8 @@ public final class StatusRoutes {
     }
 
     /**
-     * Lists the host settings that block traffic. Most entries come from a cache. The entry for disabled IP forwarding
-     * comes from {@code outages}, which is more up to date than the cache.
+     * Lists the host settings that block traffic. Most entries are cached. The entry for disabled IP forwarding is
+     * instead taken from the node's current problems ({@code outages}), which are more up to date.
      */
     private List<String> obstacles(List<Ongoing> outages) {
         Stream<String> forwarding = outages.stream()

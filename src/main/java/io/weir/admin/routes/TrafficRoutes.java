@@ -107,7 +107,7 @@ public record TrafficRoutes(ManagedNode node) {
                         .withRowMemory());
     }
 
-    /** Each request reads all counters, so only one is handled at a time. */
+    /** Reads all traffic counters. This is expensive, so only one request is handled at a time. */
     private synchronized TrafficView traffic() {
         Stats stats = node.stats();
         Map<ProxyTarget, Traffic> byProxy = stats.trafficByProxy();

@@ -58,7 +58,7 @@ final class ApiKeys {
             }
             return text;
         } catch (NoSuchFileException missing) {
-            // Do not chain the exception. It shows the path, and the user may have given the secret key as the path.
+            // Omit the cause, whose message has the path: the user may have given the key itself as the path.
             throw new IllegalStateException(what + " does not exist: create it, " + ALLOWED);
         } catch (AccessDeniedException e) {
             throw new IllegalStateException(what + " " + KeyFile.NOT_READABLE, e);

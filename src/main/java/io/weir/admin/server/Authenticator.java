@@ -71,13 +71,13 @@ final class Authenticator {
         return grant == Grant.FULL ? Access.WRITE : Access.CLIENTS;
     }
 
-    /** The rights of the caller's key. Throws if the key is missing or wrong. */
+    /** Returns the access rights that the caller's API key grants. Throws if the key is missing or wrong. */
     private Grant grant(ApiKeys keys, Caller caller) {
         String key = caller.key()
                 .orElseThrow(() -> unauthorized(
                         Reason.NO_KEY, caller, "send a key: X-API-Key: KEY, or Authorization: Bearer KEY"));
         Grant grant = guesses.grant(caller.address(), key, keys, System.nanoTime())
-                // Local callers with wrong keys are only slowed down, so a local user cannot lock out the operator.
+                // Throttle local callers instead of blocking them, or any local user could lock the operator out.
                 .or(() -> Optional.of(caller.address()).filter(isOwn).map(_ -> guesses.grantThrottled(key, keys)))
                 .orElseThrow(() -> {
                     refused.add(Reason.TOO_MANY_WRONG_KEYS, caller.address());

@@ -19,8 +19,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The dashboard at {@code /}. Its files are static and need no key. The page reads its data from the API, with the key that the
- * operator enters.
+ * The dashboard at {@code /}. Its files are static and need no API key. The page reads its data from the API, with the
+ * key that the operator enters.
  */
 final class Dashboard {
 

@@ -21,7 +21,7 @@ public final class ClusterViews {
     private ClusterViews() {}
 
     /**
-     * @param status {@code running}, {@code disabled}, or {@code stood-back} (not joined: its name is already in use)
+     * @param status {@code running}, {@code disabled}, or {@code stood-back} (another member has this node's name)
      * @param nodeId this node's id. Without a cluster, this field, nodeName, boot and address are null.
      * @param nodeName this node's display name
      * @param nodeNames the display name of each node, by id
@@ -33,7 +33,7 @@ public final class ClusterViews {
      * @param insecure whether the node runs without keys on an address that other hosts can reach
      * @param keys the number of keys in the keyring
      * @param behind the data that this node still needs from peers to be ready; null after the first complete sync
-     * @param trouble why the node is not a member or, if it is alone, which seeds do not answer; otherwise null
+     * @param trouble why the node could not join, or which seeds do not answer if it has no peers; otherwise null
      * @param facts counters for the exchange of health, circuit and drain states
      * @param sync the state of connection replication
      * @param refused refused peer connections and frames, by reason

@@ -20,14 +20,14 @@ import java.util.stream.Collectors;
 /**
  * One event of the event stream.
  *
- * @param kind the name of the server-sent event, by which the query parameter {@code kinds} filters
+ * @param kind the name of the server-sent event; clients select events by it with the query parameter {@code kinds}
  * @param time the time of the event (RFC 3339)
  * @param proxy the proxy's name; null if there is none or it was removed
  * @param state the new state
  * @param detail human-readable details; may be empty
  * @param route the server name or source of the changed route; null for other kinds
  * @param nodeName the display name of the node that a {@code cluster} event is about; otherwise null
- * @param nodeDetail the {@code detail} of a {@code cluster} event with the node's id removed; null if that is empty
+ * @param nodeDetail the {@code detail} of a {@code cluster} event without the node's id; null if nothing remains
  */
 public record EventView(
         String kind,

@@ -52,8 +52,8 @@ public final class TargetViews {
      * @param checkedHere whether this node checks the target
      * @param checkedBy the ids of the nodes that check the target instead of this node
      * @param checkedByNames the display names of those nodes
-     * @param reason a human-readable reason for the effective weight. Later fields are its machine-readable form
-     * @param cause why the target is out of use, or null. Also set if it is in use only because all targets failed
+     * @param reason the reason for the effective weight, as text; {@code reasonKind} and {@code cause} encode it
+     * @param cause why the target is excluded, or null. Also set if all targets are down, so this one is used anyway
      * @param openConnections the connections that count against the target's limit; null without a limit
      */
     public record TargetHealthView(

@@ -79,8 +79,8 @@ public record NodeAddress(
 
     /**
      * Finds the node that uses a configuration file. Errors in the file only cause a warning, because operators must
-     * still be able to reach the running node. A missing file is an error, so that a mistyped path cannot select
-     * another node. It is tolerated if the user gave a URL, or if a node was started with that path.
+     * still be able to reach the running node. A missing file is an error, so that a typo cannot select another node. A
+     * missing file is allowed only if the user gave a URL, or if a node was started with that path.
      */
     public static Optional<NodeLocation> locate(
             Path file, boolean isExplicit, CommandServices services, Consumer<String> note) {
@@ -99,7 +99,7 @@ public record NodeAddress(
         }
     }
 
-    /** @throws CommandFailure if the file's pin path differs from the option */
+    /** @throws CommandFailure if the configuration file and the option --pin-path name different paths */
     public static void requirePinPath(
             Path option, Optional<Path> file, CommandServices services, Consumer<String> note) {
         file.flatMap(config -> locate(config, false, services, note))
@@ -156,7 +156,7 @@ public record NodeAddress(
         String what = "the key file " + KeyFile.name(file);
         try {
             return key(Files.readAllBytes(file), what);
-        } catch (NoSuchFileException missing) { // omit the cause: the user may have passed the key as the path
+        } catch (NoSuchFileException missing) { // omit the cause: its path may be a key given by mistake
             throw CommandFailure.usage(what + " cannot be read: it does not exist; name another one");
         } catch (IOException unreadable) {
             throw new CommandFailure(

@@ -44,7 +44,7 @@ public final class NodeClient {
     private static final String API = "/api/v1/";
     static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
-    /** The response timeout. A request may have to wait for a health check, so this exceeds the longest check. */
+    /** The response timeout. It exceeds the longest health check, because a request may have to wait for one. */
     static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(75);
 
     private static final int PREFIX_BYTES = 256;
@@ -143,8 +143,8 @@ public final class NodeClient {
     }
 
     /**
-     * Sends a POST. Returns empty if the node reports that the change was already made. This case is detected by the
-     * error code in the body, because its HTTP status is also used for other errors, such as a full table.
+     * Sends a POST. Returns empty if the node reports that the change was already made. The error code in the body
+     * identifies this case. The HTTP status is ambiguous: a full table, for example, has the same one.
      */
     public Optional<JsonNode> postUnlessDone(String path, Map<String, ?> body) {
         return unless("not-now", send("POST", API + path, Optional.of(body)));

@@ -72,7 +72,7 @@ final class BgpOptions {
         return sources.stream().map(word -> word.replaceFirst("/.*", "")).toList();
     }
 
-    /** Returns the values of --source-address for a joining node. {@code ofPeer} is the inviting node's file. */
+    /** Returns a joining node's --source-address values, given the inviting node's configuration {@code ofPeer}. */
     static List<String> joiningSources(String ofPeer, List<IpAddress> own) {
         Settings peer = ofPeer.contains(":source-networks")
                 ? ConfigFile.parse(ofPeer, "the inviting node's file").settings()

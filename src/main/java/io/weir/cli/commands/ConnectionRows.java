@@ -45,7 +45,7 @@ final class ConnectionRows {
         boolean wanted = true;
         while (wanted && nextPage.isPresent()) {
             NodeClient.Pending page = nextPage.get();
-            // The current page is not parsed yet. If a next page exists, the current one has PAGE_SIZE rows.
+            // The current page is not parsed yet, so assume that it is full. That holds for all but the last page.
             long left = limit - printer.printed() - PAGE_SIZE;
             nextPage = page.peek("next")
                     .filter(_ -> left > 0)

@@ -43,7 +43,7 @@ final class ConnectionsCommand extends PrintingCommand {
 
     private static final int DEFAULT_LIMIT = 1000;
 
-    /** The number of connections to show before they are deleted, so that the user can notice a wrong filter. */
+    /** How many connections are previewed before a deletion, so that the user can notice a wrong filter. */
     private static final int PREVIEW = 10;
 
     @Mixin

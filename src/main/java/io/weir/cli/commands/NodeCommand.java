@@ -26,7 +26,7 @@ abstract class NodeCommand extends PrintingCommand {
     /** Checks the options before the node is called, and throws {@link CommandFailure} if they are invalid. */
     void validateOptions() {}
 
-    /** @return the exit code */
+    /** Runs the command against a node, and returns the exit code. */
     abstract int call(NodeClient client);
 
     /** Prints the changes of a new revision and their effects, and then the result. */

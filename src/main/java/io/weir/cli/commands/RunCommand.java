@@ -105,8 +105,8 @@ final class RunCommand extends Subcommand {
     }
 
     /**
-     * Runs the action on every SIGHUP, which would otherwise end the process. The JVM has no public API for this.
-     * Direct use of {@code sun.misc} causes a compiler warning that cannot be switched off, so this uses reflection.
+     * Runs the action on every SIGHUP, which would otherwise end the process. The JVM has no public API for signals.
+     * This method calls {@code sun.misc} by reflection, to avoid an unsuppressible compiler warning.
      */
     private static void onHangup(Runnable action) {
         try {

@@ -26,8 +26,8 @@ import picocli.CommandLine.Option;
 abstract class TextCommand extends NodeCommand {
 
     /**
-     * Starts the comment that records the revision ID in a downloaded configuration. When the edited text is applied,
-     * the node uses the ID to detect whether someone else has changed the configuration since the download.
+     * The start of the comment that records the revision ID in a downloaded configuration. When the edited text is
+     * applied, the node uses the ID to detect whether someone else has changed the configuration since the download.
      */
     private static final String MARK = ";; made from weir revision ";
 
@@ -50,8 +50,8 @@ abstract class TextCommand extends NodeCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns a revision's text with its allow and deny lists, for a backup. Replaces control characters between EDN
-     * tokens with spaces. The CLI would print them as Unicode escapes, which EDN accepts only inside strings.
+     * Returns a revision's text with its allow and deny lists, for a backup. Control characters between EDN tokens
+     * become spaces. Otherwise the CLI would print them as Unicode escapes, which EDN accepts only inside strings.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK

@@ -69,7 +69,7 @@ final class TokenOptions {
             if (next < 0 || (next == '\n' && TOKEN.matcher(text).find())) {
                 break;
             }
-            if (next != 0) { // in UTF-16 input, every second byte is NUL; the other bytes are ASCII
+            if (next != 0) { // skip NUL bytes, which turns a token in UTF-16 into ASCII
                 text.append((char) next);
             }
         }

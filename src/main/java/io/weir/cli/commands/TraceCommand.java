@@ -155,9 +155,9 @@ final class TraceCommand extends NodeCommand {
     private static String line(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // Unchanged IP addresses mean direct server return, which rewrites only the MAC, so print the target instead.
-        // This does not hold for ICMP errors, which can be forwarded unchanged to the client too. Nor does it
-        // hold for a packet that is fragmented, because only its fragments are translated.
+        // If the IP addresses are unchanged, this is direct server return, so print the target instead of repeating
+        // them. There are two exceptions. An ICMP error may be on its way to the client. And if Weir fragments a
+        // packet, it translates only the fragments, so the traced packet is unchanged.
         if (out.equals(in)
                 && packet.verdict().equals("forwarded")
                 && !packet.reason().equals(Optional.of("fragmented"))

@@ -27,8 +27,8 @@ final class UsageProblem {
     }
 
     /**
-     * @param otherErrors the other errors in the command line. If one is an unknown option, it is reported in preference to
-     *     a missing argument.
+     * @param otherErrors the other errors in the command line. An unknown option among them is reported in preference
+     *     to a missing argument.
      */
     static String of(ParameterException exception, Stream<Exception> otherErrors) {
         return switch (exception) {

@@ -29,9 +29,9 @@ public final class Demo implements AutoCloseable {
     private static final int SERVER_PORT = 8080;
     private static final int CONNECTIONS = 1000;
     private static final long BYTES_PER_SECOND = 16L << 20;
-    /** The size of a download that lasts long enough for the demo to kill weir meanwhile. */
+    /** A download size, in bytes, that leaves enough time to kill weir during the download. */
     private static final long SHORT_DOWNLOAD = 4 * BYTES_PER_SECOND;
-    /** The size of a download that lasts long enough for weir to start meanwhile, even on a busy machine. */
+    /** A download size, in bytes, that leaves enough time to start weir during the download, even on a busy host. */
     private static final long LONG_DOWNLOAD = 12 * BYTES_PER_SECOND;
 
     private static final Path PINS = Path.of("/sys/fs/bpf/weir-demo");
@@ -264,8 +264,8 @@ public final class Demo implements AutoCloseable {
     }
 
     /**
-     * Handles Ctrl-C: interrupts the demo's thread, and waits until that thread has cleaned up. The cleanup must run on
-     * the demo's thread, which could otherwise create more resources after they were removed.
+     * Handles Ctrl-C: interrupts the demo's thread, and waits until that thread has cleaned up. If another thread
+     * cleaned up, the demo's thread could still create resources afterwards.
      */
     private void interrupt(Thread mainThread) {
         if (removed.getCount() > 0) {

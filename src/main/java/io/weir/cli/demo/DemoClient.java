@@ -86,17 +86,17 @@ public final class DemoClient {
         server = new InetSocketAddress(InetAddress.ofLiteral(address), port);
     }
 
-    /** Makes this many TCP connections with one request each, and prints how many each server answered. */
+    /** Makes TCP connections with one request each, and prints the number of answers from each server. */
     void http(int connections) throws IOException, InterruptedException {
         printCounts(repeat(connections, this::request));
     }
 
-    /** Sends this many UDP datagrams, each from its own socket, and prints how many each server answered. */
+    /** Sends UDP datagrams, each from its own socket, and prints the number of answers from each server. */
     void udp(int datagrams) throws IOException, InterruptedException {
         printCounts(repeat(datagrams, this::datagram));
     }
 
-    /** Downloads this many bytes and prints the progress in percent. Fails if the content is wrong. */
+    /** Runs a download and prints the progress in percent. Fails if the content is wrong. */
     void download(long bytes, long bytesPerSecond) throws IOException {
         CRC32C checksum = new CRC32C();
         long received = 0;
@@ -154,7 +154,7 @@ public final class DemoClient {
         }
     }
 
-    /** Returns the name of the server that answered. Fails if the server saw a source address other than the VIP. */
+    /** Returns the name of the server that answered. Fails unless the server saw the VIP as the source address. */
     private String serverName(String answer) throws IOException {
         String[] parts = answer.strip().split(" ");
         String vip = server.getAddress().getHostAddress();

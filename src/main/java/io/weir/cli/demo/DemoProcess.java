@@ -30,7 +30,6 @@ final class DemoProcess implements AutoCloseable {
         Thread.ofVirtual().start(this::read);
     }
 
-    /** Starts a weir process with the given arguments in a network namespace. */
     static DemoProcess start(String namespace, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of("nsenter", "--net=/run/netns/" + namespace));
         command.addAll(ownCommand());

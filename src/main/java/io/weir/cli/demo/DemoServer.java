@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 
 /**
  * A server of the demo. It answers HTTP and UDP on one port, over IPv4 and IPv6, with its name and the client's
- * address. {@code GET /download/BYTES/BYTES_PER_SECOND} sends a {@link Payload} at this speed.
+ * address. {@code GET /download/BYTES/BYTES_PER_SECOND} sends a {@link Payload} of that size and rate.
  */
 @Command(name = "demo-server", hidden = true)
 public final class DemoServer implements Callable<Integer> {
@@ -35,7 +35,6 @@ public final class DemoServer implements Callable<Integer> {
     @Option(names = "--port", required = true)
     private int port;
 
-    /** Serves requests until the process ends. */
     @Override
     public Integer call() throws IOException {
         try (ServerSocket listener = new ServerSocket();

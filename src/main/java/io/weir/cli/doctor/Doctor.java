@@ -130,7 +130,7 @@ public final class Doctor {
     }
 
     private void host(Desired desired) {
-        // Skip the key file checks if this user cannot read a key file. The service's user may still be able to.
+        // If this user cannot read a key file, the service's user still might. So skip the key file checks.
         boolean hidesKeys = !isPrivileged
                 && ServiceChecks.keyFiles(desired.settings().control())
                         .anyMatch(file -> !Files.isReadable(file) && !Files.notExists(file));

@@ -129,7 +129,7 @@ public final class PinnedStatus {
         return views.stream().filter(view -> view.connections() > 0).toList();
     }
 
-    /** Rebuilds each listener's port ranges from the blocks that the data path stores. Keyed by the first block. */
+    /** Merges the data path's adjacent port blocks into port ranges. Each range has the key of its first block. */
     private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
         Map<ServiceKey, PortRange> ranges = new HashMap<>();
         Map<List<Object>, ServiceKey> last = new HashMap<>();
@@ -177,7 +177,7 @@ public final class PinnedStatus {
         Map<String, Double> ofFamily = new HashMap<>();
         counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
                 .ifPresent(target -> ofFamily.merge(target.toString(), count * part, Double::sum)));
-        shares.putAll(ofFamily); // replace, not add: a target can be in the lookup tables of both families
+        shares.putAll(ofFamily); // do not sum the shares: a target can be in both the IPv4 and the IPv6 lookup table
     }
 
     private static List<TargetView> targets(Image image, Counters counters) {

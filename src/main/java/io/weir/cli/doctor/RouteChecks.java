@@ -133,8 +133,8 @@ final class RouteChecks {
     }
 
     /**
-     * Whether the reply returned through this host. A reply that arrives on a client-facing interface does not count,
-     * because it has bypassed this host's NAT.
+     * Whether the backend's reply returned through this host. A reply on a client-facing interface has bypassed this
+     * host's NAT, so it counts only if that interface also leads to the backend.
      */
     private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
         return arrivedOn.contains(trial.via())

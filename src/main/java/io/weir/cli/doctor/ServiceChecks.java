@@ -60,7 +60,7 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> startupErrors(Sandbox sandbox, Settings settings) {
-        // Skip the default pin path: before each start, the systemd unit makes the service's user its owner.
+        // Skip the default pin path, because the systemd unit chowns it to the service's user before each start.
         Stream<Path> pins = Stream.of(settings.pinPath()).filter(path -> !path.equals(Settings.DEFAULT.pinPath()));
         return Stream.of(
                         keyFiles(settings.control()).map(sandbox::unreadable),
@@ -84,7 +84,7 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
-        // Check keepalived's notify FIFO only if it is missing. An existing one may belong to keepalived.
+        // Check only that a missing notify FIFO can be created. An existing FIFO may rightly belong to keepalived.
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
     }
 

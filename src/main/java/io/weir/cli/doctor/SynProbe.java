@@ -37,8 +37,9 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
     }
 
     /**
-     * Whether the packet is the reply to this probe. Addresses and ports must match exactly. If this host's NAT changed
-     * the probe's source, the backend replies to that address, and its route to the client remains untested.
+     * Whether the packet is the reply to this probe. Addresses and ports must match exactly. A reply to a source
+     * address that this host's NAT has changed does not count, because it does not test the backend's route to the
+     * client.
      */
     private boolean isAnsweredBy(ByteBuffer packet) {
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)

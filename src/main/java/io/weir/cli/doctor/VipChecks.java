@@ -43,7 +43,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** The number of polls for an ARP reply. They last long enough for the kernel to repeat its ARP request. */
+    /** How many times to poll for an ARP reply. The total wait lets the kernel retransmit its ARP request. */
     private static final int ANSWER_POLLS = 12;
 
     private static final NetworkdChecks NETWORKD = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
@@ -172,8 +172,8 @@ public record VipChecks(Desired desired, List<Held> addresses) {
     }
 
     /**
-     * Checks the case that keepalived manages VIPs but has no notify FIFO through which to report its state to Weir.
-     * This is common after a manual migration.
+     * Checks a setup in which keepalived manages the VIPs, but has no notify FIFO for reporting its state to Weir. This
+     * is common after a manual migration.
      */
     List<Finding> compareWithoutFifo(KeepalivedFile file) {
         boolean hasWildcardListener = desired.proxies().stream()

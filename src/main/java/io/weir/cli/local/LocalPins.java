@@ -70,8 +70,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.ofKernel(() -> {
-            // A running node holds the lock, and the lock's error message tells the operator to stop the node. That
-            // advice is wrong while this host still holds VIPs, so report the VIPs first.
+            // If a node is running, taking the lock below fails with the advice to stop the node. That advice is wrong
+            // while this host still holds VIPs, so check for VIPs first.
             if (!force && PinLock.holder(pinPath).isPresent()) {
                 requireNoVips();
             }

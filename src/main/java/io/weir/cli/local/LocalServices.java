@@ -192,9 +192,9 @@ public final class LocalServices implements CommandServices {
     }
 
     /**
-     * Adds the error that the configuration is too large for the data path. If there are other errors, only those are
-     * kept, because a starting node would report them first. They can also be more precise: for example, the error for
-     * too many SNI routes has a line number.
+     * Adds the error that the configuration is too large for the data path, unless it already has other errors. A
+     * starting node would report those other errors first, and they can be more precise. For example, the error for too
+     * many SNI routes has a line number.
      */
     private static Configuration refusedFor(String shortage, Configuration read) {
         return read.refusals().isEmpty()
@@ -281,7 +281,7 @@ public final class LocalServices implements CommandServices {
             if (admin.enabled()) {
                 AdminServer.requireFiles(admin);
             }
-            CarrierThreadWatch.start(new Scheduler()); // never closed, because the shutdown needs virtual threads too
+            CarrierThreadWatch.start(new Scheduler()); // never stopped, because it must also run during shutdown
             // Starting the node waits for the kernel to zero the BPF maps. Meanwhile, load the admin server's classes
             // on another CPU.
             CompletableFuture<Void> classes = admin.enabled()

@@ -14,7 +14,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Prints connections a page at a time, as a table or as one JSON array, so that memory use does not grow with the list. A column is as wide as its longest cell so far. The heading is repeated when a page adds a column.
+ * Prints connections as a table or as one JSON array, a page at a time, so that memory use stays constant. A column is
+ * as wide as its longest cell so far. The heading is repeated when a page adds a column.
  */
 public final class ConnectionPrinter {
 
@@ -91,7 +92,7 @@ public final class ConnectionPrinter {
         return json ? printJson(rows) : print(ViewReader.list(rows, ConnectionView.class));
     }
 
-    /** Prints a page. Returns false if the output is closed. */
+    /** Prints a page of connections. Returns false if the output is closed. */
     public boolean print(List<ConnectionView> rows) {
         if (json) {
             return printJson(rows);

@@ -28,8 +28,8 @@ import java.util.Optional;
  * {@code --json} also prints fields that newer nodes add.
  *
  * @param status the response of {@code GET status}
- * @param targets the JSON of a {@link TargetRow} for each target; missing if the status was read for printing
- * @param rows the targets; empty if the status was read for {@link #json}
+ * @param targets one {@link TargetRow} per target, as JSON; filled only for JSON output
+ * @param rows the parsed targets; filled only for text output
  * @param failures the counts of failed connections; nodes of earlier versions send none
  */
 public record NodeStatus(
@@ -62,7 +62,7 @@ public record NodeStatus(
                 cluster.json());
     }
 
-    /** Returns a note if the node is the master of none of its VRRP instances, and so has no traffic to show. */
+    /** Returns a note if the node uses VRRP but is not a master, which explains why it has no traffic. */
     public static Optional<String> backupNote(NodeClient node) {
         try {
             List<VipView> vips =

@@ -95,7 +95,7 @@ public final class Terminal implements AutoCloseable {
     /** Redraws the screen. The lines must fit the current window size. */
     public void draw(List<String> lines) {
         StringBuilder page = new StringBuilder(
-                TOP_LEFT); // erase before drawing; erasing afterwards would cut a full line's last character
+                TOP_LEFT); // erase each line first, as erasing after a full-width line removes its last character
         for (int i = 0; i < lines.size(); i++) {
             page.append(i == 0 ? "" : "\r\n").append(REST_OF_LINE).append(ControlCharacters.replaceAll(lines.get(i)));
         }

@@ -173,7 +173,7 @@ public final class SetupFiles {
 
     private void findWarnings(CommandServices services, Desired desired) {
         warnings.clear();
-        // Skip the host checks if this host joins a cluster. It will then run the cluster's current configuration,
+        // Skip the host checks if this host joins a cluster. A joining host runs the cluster's current configuration,
         // which may differ from the file that is checked here.
         if (replacedProgram.isPresent() && keys.isEmpty()) {
             services.risksOnHost(desired).forEach(risk -> warnings.add("warning: " + risk));

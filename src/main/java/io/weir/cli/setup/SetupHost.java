@@ -68,7 +68,7 @@ public final class SetupHost implements Network {
 
     /**
      * Whether this is BIRD's configuration directory: named bird and owned by the user bird, like Debian's /etc/bird.
-     * Weir writes to no other directory that belongs to another user.
+     * It is the only directory of another user that Weir writes to.
      */
     private static boolean isBirdDirectory(Path directory) throws IOException {
         return directory.endsWith("bird")
@@ -105,7 +105,7 @@ public final class SetupHost implements Network {
         return String.valueOf(file.getFileName());
     }
 
-    /** Backs up a file, never overwriting a backup. The copy keeps the owner and mode, as it may hold a password. */
+    /** Backs up a file without overwriting older backups. The file may hold a password, so owner and mode are kept. */
     private static void keepCopy(Path file) throws IOException {
         Path copy = copyPath(file);
         if (!Files.exists(copy)) {

@@ -130,7 +130,7 @@ public final class SetupQuestions {
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, refusal.lines());
             }
-            // Any of the suspects may be the wrong answer. If the same error recurs, prompt for the next suspect.
+            // Several answers could have caused the error. Each time the error recurs, prompt for the next of them.
             repeats = refusal.equals(last) ? repeats + 1 : 0;
             last = refusal;
             refusal.lines().forEach(out::println);
@@ -263,7 +263,7 @@ public final class SetupQuestions {
                 .map(SetupQuestions::address);
     }
 
-    /** Parses an address. One with a prefix length, as pasted from {@code ip address}, gets a specific error. */
+    /** Parses an address. Gives a specific error if it has a prefix length, as when pasted from {@code ip address}. */
     private static IpAddress address(String word) {
         if (word.matches(".+/[0-9]+")) {
             throw new IllegalArgumentException("'" + word + "' has a prefix length: write the address alone, "

@@ -138,7 +138,7 @@ public final class SetupUndo {
 
     /**
      * Restores a file by renaming its backup. A rename keeps the owner and permissions. Unlike a write, it does not
-     * follow symlinks, which the unprivileged user of the BIRD daemon could have planted in BIRD's directory.
+     * follow symlinks. That matters because BIRD's unprivileged user could plant a symlink in BIRD's directory.
      */
     private static void restore(Path file, Optional<Path> copy) {
         try {

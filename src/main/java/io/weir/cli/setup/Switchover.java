@@ -76,8 +76,8 @@ public final class Switchover {
     }
 
     /**
-     * Returns this host's addresses that are risky as VIPs, because the {@code weir-vips} script would add them on the
-     * peer too. Omits keepalived's VIPs, and this node's cluster address, which the script never adds.
+     * Returns this host's static addresses. If one became a VIP, the {@code weir-vips} script would duplicate it on the
+     * peer. Omits keepalived's VIPs and this node's cluster address, because the script never adds those.
      */
     private List<IpAddress> fixedAddresses(IpAddress peer) {
         List<IpAddress> moving = vrrp.map(VrrpFile::addresses).orElse(List.of());

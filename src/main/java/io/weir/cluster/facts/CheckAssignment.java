@@ -85,7 +85,7 @@ final class CheckAssignment {
         peers.remove(peer);
     }
 
-    /** Recomputes which nodes check each target. Returns whether the checks left to peers have changed. */
+    /** Recomputes which nodes check each target. Returns whether the checks delegated to peers have changed. */
     boolean reassign() {
         Map<ProxyTarget, Set<NodeId>> before = elsewhere;
         Set<NodeId> nodes = nodes();

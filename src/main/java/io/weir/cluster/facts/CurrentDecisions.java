@@ -61,8 +61,8 @@ final class CurrentDecisions {
     }
 
     /**
-     * Converts the operator's drains, open circuits and health overrides to the form that is shared with peers. The
-     * latest timestamp wins, so they get the oldest possible one: a cancellation on a peer must override them.
+     * Converts the operator's drains, open circuits and health overrides to the form that is shared with peers. Each
+     * gets the oldest possible timestamp, so that it loses to any cancellation that was made on a peer.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime first = new HybridTime(0, 0, self);

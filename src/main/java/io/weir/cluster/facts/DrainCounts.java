@@ -42,7 +42,7 @@ final class DrainCounts {
         }
     }
 
-    /** Records this node's connection count for a target. If it is drained, returns the count to send to peers. */
+    /** Records this node's connection count for a drained target and returns it for sending; empty if not drained. */
     Optional<Count> own(ProxyTarget target, long connections) {
         return Optional.ofNullable(targets.get(target)).map(counts -> {
             counts.own = Optional.of(connections);

@@ -19,7 +19,7 @@ import java.util.function.Predicate;
  * Tracks the nodes that a drain must wait for, and how many connections each node has left. Sends this node's
  * connection counts to the peers and receives their counts.
  *
- * <p>When a node dies or leaves, its connections stay open, but no other node counts them until it takes them over. A
+ * <p>When a node dies or leaves, its connections stay open, but are not counted until another node takes them over. A
  * drain therefore keeps using the absent node's last count until all of that node's flows have been taken over, and for
  * a grace period after that.
  */
@@ -52,7 +52,6 @@ public final class DrainWait {
         this.listener = listener;
     }
 
-    /** Enables or disables sharing drains with the peers. */
     void share(boolean drains) {
         isShared = drains;
         if (!isShared) {
@@ -74,7 +73,7 @@ public final class DrainWait {
         isHeld = held;
     }
 
-    /** Restores drains after a restart. They wait for each of {@code peers} until it rejoins or a timeout expires. */
+    /** Restores drains after a restart. Each drain waits for the given peers until they rejoin or time out. */
     void restore(Set<NodeId> peers, Conditions conditions, long now) {
         participants = peers;
         if (isShared) {
@@ -104,7 +103,7 @@ public final class DrainWait {
         gone(id, now + holdMs);
     }
 
-    /** Handles a peer's clean shutdown. Its flows are taken over later than after a crash, so drains wait longer. */
+    /** Handles a peer's clean shutdown. Drains wait longer than after a crash, as its flows are taken over later. */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);
     }
@@ -131,7 +130,7 @@ public final class DrainWait {
         drainCounts.forget(id).forEach(this::reportDrainCounts);
     }
 
-    /** Tracks a target's drain. If this node does not have the target, tells the peers that it has no connections. */
+    /** Tracks a target's drain. If the target is not configured here, reports 0 connections to the peers. */
     void follow(ProxyTarget target, Drain drain, boolean isConfigured) {
         drainCounts.follow(target, drain);
         if (!isConfigured) {

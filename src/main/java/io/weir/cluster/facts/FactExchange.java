@@ -45,7 +45,7 @@ public final class FactExchange {
     private final FactCounters counters = new FactCounters();
     private long nextExchange;
 
-    /** When to resend this node's failed health checks to peers. Set when health sharing is switched back on. */
+    /** The time at which to resend this node's failed health checks to peers, after health sharing is re-enabled. */
     private long repeatFailuresAt = Long.MAX_VALUE;
 
     /** @param interval the time between two periodic synchronizations with a peer */
@@ -123,7 +123,7 @@ public final class FactExchange {
             }
         }
         publish(keys, clock);
-        learned(standing); // the cluster's state may overrule a local decision, so pass it to the engine
+        learned(standing); // pass the cluster's state to the engine, because it may overrule a local decision
     }
 
     /** Sends the operator's health overrides to the peers. An empty value removes a target's override. */
@@ -138,7 +138,7 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !put(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // the engine may still have older overrides queued, so send it the new ones last
+        learned(facts); // queue the new overrides for the engine, so that they replace any older queued ones
     }
 
     /** Stores a target's state. Returns false if the target is not configured here and the store is full. */
@@ -222,7 +222,7 @@ public final class FactExchange {
         reportHealthy(clock);
     }
 
-    /** Whether to send passed checks to peers too. Peers need them when the nodes divide the checks among them. */
+    /** Whether to report successful health checks too. Peers need these results for targets that they do not check. */
     private boolean reportsHealthy() {
         return trust.isShared() && peers.isReady();
     }
@@ -271,7 +271,7 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // Resend this node's failed checks. Peers ignored them while they did not know that sharing was on again.
+            // Resend this node's failed checks, which peers ignored until they learned that sharing was re-enabled.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }
@@ -300,7 +300,7 @@ public final class FactExchange {
         });
     }
 
-    /** Handles a frame. Returns false if it is malformed. Ignores a sender that is not a member yet; it will retry. */
+    /** Handles a frame, and returns false if it is malformed. Frames from non-members are ignored; senders retry. */
     public boolean received(NodeId from, byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (peers.isUp(from)) {
@@ -372,7 +372,7 @@ public final class FactExchange {
         return peers.isReady();
     }
 
-    /** Returns the peers that this node has not synchronized with since they joined or {@link #exchangeWithAll} ran. */
+    /** Returns the peers not yet synchronized since they joined, or since the last {@link #exchangeWithAll} call. */
     public Set<NodeId> unsynchronizedPeers() {
         return peers.unsynced();
     }

@@ -64,11 +64,11 @@ sealed interface FactFrame {
     /**
      * Ends the response to a {@link Digest}.
      *
-     * @param checks echoes {@link Digest#checks}, so the requester can tell if its checks have changed since it asked
+     * @param checks a copy of {@link Digest#checks}, which shows the requester whether the peer has its latest hash
      */
     record Done(long checks) implements FactFrame {}
 
-    /** The sender's health check results that contradict the health that the cluster has agreed on. */
+    /** The sender's health check results that contradict the cluster's shared health status of the same targets. */
     record Results(List<Decision.Checked> all) implements FactFrame {}
 
     /** The sender's remaining connections to drained targets. */

@@ -26,6 +26,6 @@ public interface FactListener {
     /** Reports that the nodes no longer share these kinds of target state. Earlier reports of these kinds are void. */
     void unshared(Set<Kind> kinds);
 
-    /** Reports the targets whose health checks are left to peers, with those peers. Replaces the previous report. */
+    /** Reports the targets that peers check instead of this node, each with those peers. Replaces the last report. */
     void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets);
 }

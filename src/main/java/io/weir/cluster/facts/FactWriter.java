@@ -28,7 +28,7 @@ import java.util.function.Predicate;
  */
 final class FactWriter {
 
-    /** The default frame version. It adds the health check hash and operator-set health to version 1. */
+    /** The default frame version. Compared with version 1, it adds the health check hash and operator-set health. */
     static final int BASE_VERSION = 2;
 
     /**

@@ -31,7 +31,7 @@ final class HealthConflicts {
     private final HealthTrust trust;
     private final Map<NodeId, PeerReport> reports = new TreeMap<>();
 
-    /** For each target, the time since which this node's check result has contradicted the cluster's shared result. */
+    /** For each target, the time at which this node's check result began to contradict the cluster's shared result. */
     private Map<ProxyTarget, Long> since = Map.of();
 
     private List<Decision.Checked> own = List.of();

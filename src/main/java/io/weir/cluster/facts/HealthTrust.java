@@ -84,7 +84,7 @@ final class HealthTrust {
         recheckAllUntrusted();
     }
 
-    /** Stops sharing health results. Cancels the overrides set on peers, and rechecks all targets with a report. */
+    /** Stops sharing health. Drops the overrides received from peers, and rechecks each target that has a report. */
     void stopSharing(NodeId self) {
         local.clear();
         Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
@@ -137,7 +137,7 @@ final class HealthTrust {
                 .orElse(0L);
     }
 
-    /** Whether a health report is trusted. A trusted report stands until a node sees the target's health change. */
+    /** Whether a health report is trusted. If so, only an observed change in health can replace it. */
     boolean isTrusted(SharedFact.Health fact, ProxyTarget target) {
         return fact.byHand()
                 || peers.isUp(fact.node())

@@ -91,8 +91,8 @@ final class LocalDecisions {
 
     /**
      * Whether to send a check result to peers. A failure is sent unless this node has already reported it. A success is
-     * sent only to replace a reported failure. In addition, that report must be no longer trusted, or this node must
-     * have seen the target recover. So the first check of a starting node cannot overrule a live peer.
+     * sent only to replace a failure report, and only if that report is no longer trusted or this node's previous check
+     * failed. This keeps the first check of a starting node from overruling a live peer.
      */
     private boolean isWorthSharing(
             Decision.Checked checked,

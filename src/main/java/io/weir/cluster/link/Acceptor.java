@@ -93,8 +93,8 @@ final class Acceptor implements AutoCloseable {
     }
 
     /**
-     * Registers a connection, then starts its thread. This preserves the accept order, which matters because the oldest
-     * connection is closed when too many handshakes are pending.
+     * Registers a connection, then starts its thread. Connections are thus registered in the order of arrival, so the
+     * oldest one can be closed when too many handshakes are pending.
      */
     private void receive(SocketChannel channel, boolean early) {
         try {
@@ -161,7 +161,7 @@ final class Acceptor implements AutoCloseable {
         Slot slot = new Slot(session.peer().boot(), session.kind());
         AcceptedConnection incoming = new AcceptedConnection(channel, session, context.handler(), context.refusals());
         Optional.ofNullable(connections.put(slot, incoming)).ifPresent(AcceptedConnection::endAndWait);
-        // The keys may have changed during the handshake, when restrict() could not see this connection yet.
+        // Check again: if the keys changed during the handshake, restrict() has missed this connection.
         if (!context.security().get().allows(session)) {
             incoming.end();
         }

@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 
 /**
  * A node's identity, sent encrypted when two nodes connect. Later versions may append fields, so trailing bytes are
- * ignored. The boolean fields are sent as bits of a capability byte, which the first version of the format lacks. All 8
- * bits are in use, so a second capability byte follows the other fields.
+ * ignored. The boolean fields are sent as bits of a capability byte, which the oldest format lacks. That byte is full,
+ * so a second one follows the other fields.
  *
  * @param boot a random id that changes whenever the node's process restarts
  * @param age the time since the node started. It is not a timestamp, because the clocks of hosts differ
@@ -47,9 +47,9 @@ public record Identity(
         boolean holdsCrossFamily) {
 
     /**
-     * A node's readiness for a failover. Peers check it before they move VIPs to or from the node. If capability bit 5
-     * is set, the identity has {@code owners} and {@code incomplete} after the name, each preceded by its length (1
-     * byte).
+     * A node's readiness for a failover. Peers check it before they move VIPs to or from the node. On the wire, the
+     * lists {@code owners} and {@code incomplete} follow the host name if capability bit 5 is set. Each list starts
+     * with its length (1 byte).
      *
      * @param isOut whether the node is unable to take a VIP (bit 4)
      * @param owners the name hashes of the peers whose connections are replicated on the node
@@ -102,7 +102,7 @@ public record Identity(
         this(node, boot, address, age, true, hostName, true, true, standing, true, true, true);
     }
 
-    /** Whether the node supports {@link LinkKind#CONFIG} links. One capability bit covers these and persistence. */
+    /** Whether the node supports {@link LinkKind#CONFIG} links. They share a capability bit with persistence. */
     public boolean takesConfigLinks() {
         return holdsPersistence;
     }

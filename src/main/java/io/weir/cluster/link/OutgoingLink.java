@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends frames of one kind to one address, without ever blocking the sender. The link reconnects when its connection
- * breaks. Frames that are queued at that time are lost, which the sender learns from {@link Listener#down} or from a
- * missing answer.
+ * breaks. Frames that are queued at that time are lost. The sender detects the loss from {@link Listener#down} or from
+ * a missing answer.
  *
  * <p>TCP would take minutes to detect a crashed peer, so the link sends a keepalive request after its frames, at most
  * twice a second. If the peer does not reply within {@link #SILENCE_MILLIS}, the connection is closed.
@@ -23,7 +23,7 @@ public final class OutgoingLink implements AutoCloseable {
 
     static final long SILENCE_MILLIS = 3000;
 
-    /** How long an idle link waits for a frame before it loops and waits again. The value does not matter. */
+    /** The timeout of an idle link's wait for a frame. Any value works, because the link then simply waits again. */
     private static final long IDLE_WAIT_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     private static final long ASK_MILLIS = 500;

@@ -58,7 +58,7 @@ final class PendingHandshakes {
         return caller;
     }
 
-    /** Adds a connection. If that exceeds a limit, removes and returns the older connection that must be closed. */
+    /** Adds a connection. If a limit is then exceeded, evicts an older connection and returns it for closing. */
     private synchronized Optional<Caller> admit(Caller caller) {
         Deque<Caller> queue = peers.contains(caller.address) ? known : unknown;
         Optional<Caller> evicted = Optional.empty();

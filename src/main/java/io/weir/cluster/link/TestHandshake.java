@@ -13,8 +13,8 @@ import java.util.UUID;
 import java.util.function.UnaryOperator;
 
 /**
- * Performs a handshake with a node to diagnose connectivity. It runs the handshake to its end, because protocol version
- * 1 counts an aborted one as an error. It sends nothing after that, so the caller does not join the cluster.
+ * Performs a handshake with a node to diagnose connectivity. The handshake is completed, because nodes with protocol
+ * version 1 count an aborted one as an error. No data follows, so this host does not join the cluster.
  */
 public final class TestHandshake {
 
@@ -65,7 +65,7 @@ public final class TestHandshake {
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         SecureRandom random = new SecureRandom();
-        // The called node dials the address that a caller advertises. Advertise its own, so that it does not dial us.
+        // A node dials back the address that its caller advertises. To prevent that, advertise the node's own address.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
         return new Handshake(

@@ -63,9 +63,9 @@ public final class Agreement {
      *
      * @param deadline the time at which the newest revision is rolled back unless an operator confirms it
      * @param behind a description of the revisions that a starting node must still fetch
-     * @param hasFitPeer whether some peer runs its own newest revision and could take over the VIPs
-     * @param isCatchingUp whether a peer has newer revisions. They may confirm this node's newest revision, or resolve
-     *     a diverged history
+     * @param hasFitPeer whether any peer could take over the VIPs and is running a revision without having refused one
+     * @param isCatchingUp whether a peer has newer revisions. If so, alerts about an unconfirmed revision or a diverged
+     *     history may be outdated
      */
     public record View(
             History history,
@@ -353,7 +353,7 @@ public final class Agreement {
                 isCatchingUp());
     }
 
-    /** Whether a peer has newer revisions. Always false after this node refused one, as it may then never catch up. */
+    /** Whether this node must still fetch newer revisions. False after it refused one, as it may never catch up. */
     private boolean isCatchingUp() {
         int newest = replica.history().head().map(Header::number).orElse(0);
         return replica.refusal().isEmpty()

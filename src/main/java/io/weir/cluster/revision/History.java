@@ -62,7 +62,7 @@ public record History(Map<String, Header> all) {
                 .toList();
     }
 
-    /** Whether an earlier revision has the same text. A rollback repeats a text, and so does confirming a change. */
+    /** Whether an earlier revision has the same text. This is the case for rollbacks and for confirmations. */
     boolean repeatsText(Header header) {
         return all.values().stream()
                 .anyMatch(other ->
@@ -114,9 +114,9 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether a node's first revision equals a revision of the winning branch, apart from the stored access lists.
-     * Different lists are normally no conflict: a reinstalled node stores newer lists, and older versions store none.
-     * They are a conflict only if the winning branch has a single revision and both revisions store lists.
+     * Whether a node's first revision matches a revision of the winning branch, ignoring embedded allow and deny lists.
+     * The lists may differ because a reinstalled node embeds newer ones, and older versions of Weir embed none. They
+     * are compared only if the winning branch has a single revision and both revisions embed lists.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
@@ -125,12 +125,12 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether a revision may be an ancestor of the winning branch. Nodes that were offline still have old revisions,
-     * and the revisions in between may be damaged or pruned. So a revision counts if its number is lower than all
-     * numbers in the branch.
+     * Whether a revision may be an ancestor of the winning branch. A node that was offline has old revisions whose
+     * links to the branch may have been damaged or pruned. So any revision numbered below the whole branch is assumed
+     * to be an ancestor.
      *
      * <p>The rule is stricter once the branch has the maximum number of kept revisions. A revision that has a parent
-     * must then also be no newer than the branch's oldest revision.
+     * must then also have a timestamp no later than the branch's oldest revision.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();

@@ -155,8 +155,8 @@ public final class Replica {
     }
 
     /**
-     * Lists the revisions to try, newest first. If the newest revision was not confirmed by its deadline, this method
-     * creates a rollback revision. The overdue revision is left out even if that fails.
+     * Lists the revisions to try, newest first. If the newest revision has missed its confirmation deadline, this
+     * method tries to create a rollback revision. The overdue revision is omitted even if the rollback fails.
      */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {

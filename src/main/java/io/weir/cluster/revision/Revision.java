@@ -88,7 +88,7 @@ public record Revision(Header header, String stored) {
                 text));
     }
 
-    /** Creates the revision that rolls back an unconfirmed one. It is deterministic, so all nodes create the same. */
+    /** Creates the revision that rolls back an unconfirmed one. All nodes compute an identical revision. */
     static Revision takingBack(Header unconfirmed, String earlierText) {
         long time = unconfirmed.origin().time() + 1000L * unconfirmed.confirmSeconds();
         return of(

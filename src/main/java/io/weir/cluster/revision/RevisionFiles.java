@@ -40,7 +40,7 @@ public final class RevisionFiles implements RevisionStore {
     private final RunRecord record;
     private final Map<String, Revision> unwritten = new HashMap<>();
 
-    /** Caches the running revision and its parent. The node can then run or roll back even if their files are lost. */
+    /** The running revision and its parent, cached so that a rollback works even if their files are lost. */
     private Map<String, Revision> inUse = Map.of();
 
     private Optional<RunRecord.Entry> last;
@@ -135,7 +135,7 @@ public final class RevisionFiles implements RevisionStore {
         }
     }
 
-    /** Writes a revision to a temporary file. A rollback must work on a full disk, so it ignores write errors. */
+    /** Writes a revision to a temporary file. Errors are ignored for a rollback, which must work on a full disk. */
     @Override
     public void stage(Revision revision) throws IOException {
         try {

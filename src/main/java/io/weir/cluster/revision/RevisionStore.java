@@ -47,13 +47,13 @@ public interface RevisionStore {
 
     /**
      * Lists the configuration revisions that the node may start with, best first. None is older than the revision that
-     * ran last. The exception is a rollback, when the operator has not confirmed that revision in time.
+     * ran last, unless that revision missed its confirmation deadline and must be rolled back.
      */
     default List<Header> candidates(long wall) {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // If a fallback is set, use the revision that ran last. A full disk may have left an outdated fallback id.
+        // The stored fallback id can be stale after a full disk, so replace it with the revision that ran last.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records which revision a node runs. The record is kept apart from the revision files, so that their loss is noticed.
+ * Records which revision a node runs. The record is separate from the revision files, so it reveals their loss.
  *
  * <pre>
  * weir-running 1
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * the revision
  * </pre>
  *
- * @param onDisk a persistent file with only the revision's header; overwritten in place, so a full disk is no problem
+ * @param onDisk a persistent file with only the revision's header. It is overwritten in place, to work on a full disk
  * @param runtimeCopy a file that has the whole revision but does not survive a reboot
  * @param isAdopted whether an earlier process left its BPF programs pinned. If not, {@code runtimeCopy} is stale
  */

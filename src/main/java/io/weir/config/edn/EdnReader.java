@@ -32,7 +32,7 @@ public final class EdnReader {
     /** The line of the first string that spans lines; 0 if there is none. */
     private int openString;
 
-    /** The last key read, if it names a secret. Error messages are logged, so they must not quote that key's value. */
+    /** The last key that was read, if its value is a secret. Errors must not quote that value, as they are logged. */
     private Optional<String> secret = Optional.empty();
 
     private final Scanner scanner = Scanners.newScanner();

@@ -27,7 +27,6 @@ final class EdnText implements Parseable {
         this.text = text;
     }
 
-    /** Thrown if a token is longer than {@link #MAX_TOKEN}. */
     static final class TooLongException extends EdnSyntaxException {
 
         private static final long serialVersionUID = 1L;
@@ -57,7 +56,6 @@ final class EdnText implements Parseable {
         tokenStart = position;
     }
 
-    /** Returns the source text of the last token. */
     String token() {
         return text.substring(tokenStart, Math.min(position, text.length()));
     }
@@ -73,7 +71,7 @@ final class EdnText implements Parseable {
         return text.substring(tokenStart, end);
     }
 
-    /** Whether the word touches a quote on each side, as b does in {@code "a "b" c"}. A quote may be missing. */
+    /** Whether the word has a quote on each side, like b in {@code "a "b" c"}. This suggests a missing quote. */
     boolean isBetweenStrings() {
         int end = tokenStart + word().length();
         return tokenStart > 0 && text.charAt(tokenStart - 1) == '"' && end < text.length() && text.charAt(end) == '"';
@@ -114,7 +112,7 @@ final class EdnText implements Parseable {
     @Override
     public int read() {
         if (position >= text.length()) {
-            position = text.length() + 1; // so that unread() moves back to the end, not before it
+            position = text.length() + 1; // step past the end, so that unread() does not repeat the last character
             return END_OF_INPUT;
         }
         if (position - tokenStart > MAX_TOKEN) {

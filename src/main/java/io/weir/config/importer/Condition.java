@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /** The largest key set that is indexed. Indexing a long list that many rules share would take quadratic memory. */
+    /** The maximum size of an indexed key set. If many rules share a long list, indexing it takes quadratic memory. */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

@@ -9,7 +9,7 @@ import java.util.Set;
 /**
  * A sample connection for evaluating imported rules. It stands for all connections that the rules cannot tell apart.
  *
- * @param clients the client addresses: all addresses in this prefix, except those in a rule's more specific prefix
+ * @param clients the prefix of the client addresses, excluding any longer prefix that a rule mentions
  * @param name the TLS server name, or {@code *.domain} for all subdomains that appear in no rule
  */
 record Connection(ImportedListener listener, Cidr clients, String name) {

@@ -82,8 +82,8 @@ final class Draft {
 
     /**
      * Returns all wildcard addresses on which the original program listens with this listener's ports; empty if the
-     * listener has a specific address. A proxy serves the same address families on all its ports, so ports with
-     * different families need separate proxies.
+     * listener has a specific address. A Weir proxy serves the same address families on all its ports. So an IPv4-only
+     * port and a dual-stack port need separate proxies.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         return !listener.address().isUnspecified()
@@ -212,8 +212,8 @@ final class Draft {
     }
 
     /**
-     * Returns the keys that end a TCP connection after this idle time. A time above Weir's maximum gets no
-     * {@code :on-idle :reset}, because the clamped timeout would end connections too early.
+     * Returns the configuration keys that end a TCP connection after the given idle time. If that time exceeds Weir's
+     * maximum, {@code :on-idle :reset} is omitted, because the clamped timeout would reset connections too early.
      */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));

@@ -117,7 +117,7 @@ final class HaproxyCheck {
     }
 
     /**
-     * Sets the check's :proxy-protocol key if the two programs would otherwise differ. By default, HAProxy sends the
+     * Sets the check's :proxy-protocol key if Weir's default differs from HAProxy's. By default, HAProxy sends the
      * PROXY header only in checks without a "port" or "addr" option. Weir sends the header whenever the checked port is
      * a port that also receives client traffic.
      */
@@ -171,7 +171,7 @@ final class HaproxyCheck {
         return keys;
     }
 
-    /** Runs an external-check command through sh, to pass it the arguments and main variables that HAProxy would. */
+    /** Wraps an external-check command in sh, to give it HAProxy's arguments and main environment variables. */
     private void external(Directive rule, Map<String, String> keys) {
         keys.put(
                 "command",

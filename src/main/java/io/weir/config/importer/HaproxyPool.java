@@ -269,7 +269,7 @@ final class HaproxyPool {
                 }
             }
             case "uri", "url_param", "hdr" -> {
-                if (isHttp) { // in TCP mode, HAProxy uses round robin instead of these algorithms
+                if (isHttp) { // in TCP mode, HAProxy replaces these HTTP-based algorithms with round robin
                     throw new Unsupported(Remarks.NO_HTTP);
                 }
             }

@@ -128,7 +128,7 @@ final class HaproxyRules {
         }
     }
 
-    /** Reports the remaining unconverted accept rules as harmless, as no reject rule follows them. Call this last. */
+    /** Call this last. Reports unconverted accept rules as harmless if no reject rule has followed them. */
     void finish() {
         undecided.values().forEach(accepts -> accepts.keySet().forEach(remarks::meaningless));
     }

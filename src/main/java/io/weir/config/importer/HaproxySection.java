@@ -130,7 +130,7 @@ final class HaproxySection {
         clientSideLines.put("mode", line);
     }
 
-    /** Reports an HTTP directive, which Weir cannot apply. That is harmless in "mode tcp": HAProxy ignores it too. */
+    /** Reports an HTTP directive, which Weir cannot apply. In "mode tcp" it is harmless, as HAProxy ignores it too. */
     private void ofHttp(Directive line) {
         if (isHttp && line.keyword().equals("monitor-uri")) {
             remarks.breaks(line, "the servers would get this request; " + Remarks.USE_READY);
@@ -270,7 +270,7 @@ final class HaproxySection {
                 matchKeys.files);
     }
 
-    /** A proxy has one idle timeout, so it gets the longest one of its backends. */
+    /** Sets the proxy's idle timeout to the longest timeout of its backends, because Weir has only one per proxy. */
     private void putIdleTimeout(List<HaproxySection> parts) {
         long[] times = parts.stream()
                 .filter(part -> !part.section.keyword().equals("frontend"))

@@ -27,7 +27,7 @@ public final class Import {
         IPV6_CLIENTS,
         /** Weir does not serve clients that run on the balancer's own host. */
         LOCAL_CLIENTS,
-        /** Weir's route misses some TLS server names that the original pattern matched, such as deeper subdomains. */
+        /** The original pattern matched more TLS server names than Weir's route does, such as deeper subdomains. */
         LONGER_NAMES,
         /** Weir and the original program treat clients differently while a server is down. */
         SERVER_DOWN,

@@ -113,7 +113,7 @@ final class ImportedText {
         return String.join("\n", text) + (endsInComment ? "\n  ]" : "]") + settings(extraSettings) + "}\n";
     }
 
-    /** Whether two warnings concern the same proxy. Compares only names, to avoid comparing all the proxies' routes. */
+    /** Whether two warnings concern the same proxy. Proxies are compared by name, because equals() would be slow. */
     private boolean isInSameProxy(Remarks.Remark one, Remarks.Remark other) {
         return Optional.ofNullable(places.get(one.about()))
                 .map(Draft.Service::name)

@@ -74,7 +74,7 @@ final class KeepalivedCheck {
      * Converts a real server's checker to Weir's health check keys. Returns an empty map if it has no checker.
      *
      * @param port the real server's port, or 0 if it has none
-     * @param served the port that Weir would check if the result had no port key, or 0 if there is none
+     * @param served the port that Weir checks by default, or 0 if there is none
      */
     Map<String, String> of(Directive real, int port, int served) {
         List<Directive> checkers = real.block.stream()

@@ -112,7 +112,7 @@ final class KeepalivedPool {
                 }
             }
             case "ops" -> {
-                // These schedulers hash the client, so they send all datagrams of a socket to one server anyway.
+                // Skip :per-datagram for the hash schedulers sh and mh, which keep each client socket on one server.
                 if (last("lb_algo|lvs_sched")
                         .filter(scheduler -> Patterns.matches(scheduler.wordOr(1, ""), "sh|mh"))
                         .isEmpty()) {
@@ -245,7 +245,7 @@ final class KeepalivedPool {
 
     private void schedule(Directive line) {
         String scheduler = line == virtual ? "wlc" : line.word(1);
-        if (Patterns.matches(scheduler, "rr|lc")) { // These schedulers only distinguish zero from non-zero weights.
+        if (Patterns.matches(scheduler, "rr|lc")) { // rr and lc treat all non-zero weights as equal.
             pool.servers.forEach(server -> server.weight = Math.min(server.weight, 1));
         }
         switch (scheduler) {

@@ -128,8 +128,8 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        // Comment out the include line, because the included lines follow it. Exception: without macro expansion, words
-        // after the file name are not processed, so a line with extra words is kept.
+        // Comment out the include line, because the included lines follow it. But if macros are not expanded, keep a
+        // line that has more words after the file name, because those words were not processed.
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }

@@ -207,8 +207,8 @@ final class NginxServer {
     }
 
     /**
-     * Whether nginx selects a server for each datagram. It does with "proxy_requests 1", or with "proxy_responses 0"
-     * and no request limit, because a UDP session then ends with its first datagram. Other limits cause a remark.
+     * Whether nginx selects a server for each datagram. That happens if a UDP session ends with its first datagram:
+     * with "proxy_requests 1", or with "proxy_responses 0" and no request limit. Other limits cause a warning.
      */
     private boolean isPerDatagram() {
         if (!listensOn(Protocol.UDP)) {

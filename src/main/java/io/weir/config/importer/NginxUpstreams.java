@@ -63,7 +63,7 @@ final class NginxUpstreams {
                 used.add(upstream);
                 read(upstream, pool, use);
             }
-            // A hash of the client sends all datagrams of a socket to one server anyway.
+            // Skip :per-datagram if the upstream uses "hash", which keeps each client socket on one server.
             if (use.isPerDatagram() && pool.origin.all("hash").findAny().isEmpty()) {
                 pool.options.put("per-datagram", "true");
             }
@@ -138,7 +138,7 @@ final class NginxUpstreams {
         }
     }
 
-    /** Converts a server line, and adds the circuit breaker for its max_fails and fail_timeout to {@code breakers}. */
+    /** Converts a server line. Its max_fails and fail_timeout become a circuit breaker, added to {@code breakers}. */
     private Server member(Directive line, Set<String> breakers) {
         Server server = server(line, line.word(1));
         int maxFails = 1;

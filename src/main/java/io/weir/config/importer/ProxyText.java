@@ -86,7 +86,7 @@ final class ProxyText {
         if (routing.byName().isEmpty()) {
             keys.remove("hello-timeout-ms");
         }
-        // keepalived, HAProxy and nginx refuse clients while all servers are down. Weir must be told to do so.
+        // keepalived, HAProxy and nginx refuse clients while all servers are down. Weir needs :when-no-target for that.
         if (targets.isChecked
                 || routing.defaultPool().isEmpty()
                 || Stream.of(routing.bySource(), routing.byName())
@@ -124,7 +124,7 @@ final class ProxyText {
         return true;
     }
 
-    /** Whether a pool may lack servers in the address family of some clients. Many names have no IPv6 address. */
+    /** Whether some clients may find no server of their own address family. Host names are assumed to be IPv4-only. */
     private boolean needsOtherFamily() {
         return Stream.concat(
                         service.listeners().stream().map(ImportedListener::address),
@@ -143,7 +143,7 @@ final class ProxyText {
         pools.stream()
                 .flatMap(pool -> pool.servers.stream())
                 .filter(server -> !server.isNamed())
-                // A client of the other address family is hidden behind a source address, as in the original program.
+                // Skip servers of the other address family: they see a source NAT address, as they did before.
                 .filter(server -> own.stream().anyMatch(address -> server.mayServe(address.family())))
                 .filter(server ->
                         IpAddress.parse(server.host).isLoopback() || own.contains(IpAddress.parse(server.host)))
@@ -201,7 +201,7 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // With an :allow list, only its prefixes are served. A prefix that is in both lists is denied.
+        // Deny the unwanted family. With an :allow list, denying that family's allowed prefixes is enough.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -244,7 +244,7 @@ final class ProxyText {
                     "session-persistence",
                     (_, _) -> routing.defaultPool().filter(this::isComputed).isPresent() ? "true" : null);
         }
-        // In the original programs too, persistence keeps all datagrams of a client on one server.
+        // Session persistence overrides per-datagram balancing, as it does in the original programs.
         if (options.containsKey("session-persistence")) {
             options.remove("per-datagram");
         }
@@ -274,7 +274,7 @@ final class ProxyText {
         return pool.options.containsKey("session-persistence");
     }
 
-    /** Writes a prefix list. If an input file holds the same prefixes, refers to that file, so later edits apply. */
+    /** Writes a prefix list. If an input file has the same prefixes, names that file, so that edits to it apply. */
     private void clients(String key, List<Cidr> prefixes, Map<String, String> keys) {
         if (prefixes.isEmpty()) {
             return;

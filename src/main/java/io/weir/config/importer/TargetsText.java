@@ -43,7 +43,7 @@ final class TargetsText {
     /**
      * Returns the health check keys that all targets share, to be written once on the proxy. A target with its own
      * :type does not inherit :send, :expect, :steps or :command. So if the targets differ in any of these five keys,
-     * only timing keys are returned. The interval and the timeout are returned both or not at all.
+     * only timing keys are returned. The interval and the timeout are only returned together.
      */
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());

@@ -164,10 +164,10 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script to keepalived's file. The script moves VIPs that the file does not list to the host
-     * that holds the file's first VIP. It runs periodically, and as a notify script on each VRRP state change.
-     * keepalived allows one notify script per state. If a state already has one, the VIPs move at the next periodic
-     * run, within a second.
+     * Adds the weir-vips script to keepalived's file. The script handles Weir's VIPs that are missing from that file:
+     * it moves them to the host that holds the file's first VIP. It runs periodically, and as a notify script on each
+     * VRRP state change. keepalived allows only one notify script per state, so if a state already has one, the VIPs
+     * move at the next periodic run, within a second.
      *
      * @return the VRRP instance that must track the script; empty if the file has no address
      */
@@ -274,7 +274,7 @@ final class VrrpText {
         }
     }
 
-    /** Returns the vrrp_script and vrrp_track_process blocks that monitor the program, and would fail without it. */
+    /** Returns the vrrp_script and vrrp_track_process blocks that monitor {@code program}. They fail once it stops. */
     private static List<Directive> trackersOf(String program, List<Directive> top) {
         return definitions(top)
                 .filter(definition -> Stream.concat(Stream.of(definition), definition.block.stream())
