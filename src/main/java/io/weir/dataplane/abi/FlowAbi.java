@@ -23,6 +23,7 @@ public final class FlowAbi {
     public static final int MODE_CROSS_FAMILY = 4;
     public static final int MODE_PROXY_V1 = 8;
     public static final int MODE_PROXY_V2 = 16;
+    public static final int MODE_NO_TIMESTAMPS = 32;
     public static final int MODE_HOST_SOURCE = 64;
     public static final int MODE_SPLICED = 128;
 

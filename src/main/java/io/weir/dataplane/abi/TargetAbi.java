@@ -8,6 +8,7 @@ public final class TargetAbi {
     public static final int HANDSHAKE_REFUSED = 2;
     public static final int HANDSHAKE_TIMED_OUT = 3;
     public static final int HANDSHAKE_THEN_RESET = 4;
+    public static final int HANDSHAKE_EVENTS = 5;
 
     private TargetAbi() {}
 
