@@ -103,10 +103,15 @@ final class TableNumbers {
                 return identical(slots).orElseGet(() -> allocate(new Slice(offset.getAsInt(), size), slots));
             }
         }
-        throw new RefusedException(
-                Reason.NO_ROOM,
-                "no room for the table of another group: all " + SliceSpace.CAPACITY
-                        + " slots are taken; write fewer groups, or give more of them the same targets and weights");
+        // Sharing a table needs no room, so try that at every size before refusing.
+        return demand.sizes().stream()
+                .flatMap(size -> identical(filled(demand, size)).stream())
+                .findFirst()
+                .orElseThrow(
+                        () -> new RefusedException(
+                                Reason.NO_ROOM,
+                                "no room for the table of another group: all " + SliceSpace.CAPACITY
+                                        + " slots are taken; write fewer groups, or give more of them the same targets and weights"));
     }
 
     private Optional<Slice> identical(Slots slots) {

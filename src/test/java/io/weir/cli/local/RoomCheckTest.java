@@ -90,6 +90,19 @@ class RoomCheckTest {
                 .isEmpty();
     }
 
+    @Test
+    void a_group_still_fits_into_a_full_map_if_its_table_equals_an_existing_one() throws IOException {
+        String refusal = catchThrowableOfType(CommandFailure.class, () -> program.check(file(6000, PAIR)))
+                .problems()
+                .getFirst();
+        int refused = Integer.parseInt(refusal.replaceFirst(".*route for n(\\d+).*", "$1"));
+        String sameShares = PAIR.replace("#", String.valueOf(refused - 1)).replace(":weight 50", ":weight 7");
+        Path file = file(refused, PAIR);
+        Files.writeString(file, Files.readString(file).replace(PAIR.replace("#", String.valueOf(refused)), sameShares));
+
+        assertThat(program.check(file).warnings()).isEmpty();
+    }
+
     @Tag("slow")
     @Test
     void a_capacity_error_that_depends_on_dns_results_is_only_a_warning() throws IOException {
