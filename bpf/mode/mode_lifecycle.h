@@ -31,13 +31,14 @@ static __always_inline bool mode_is_plain_listener(const struct service *service
 
 /*
  * Whether the fast path can handle this listener's SYNs. The fast path can only choose a target and a source port, and
- * create a flow record.
+ * create a flow record. The supported flags are listed, so that a listener with a new flag takes the slow path.
  */
 static __always_inline bool mode_has_fast_syn(const struct service *service)
 {
-	return mode_is_plain_listener(service) || service->flags & SERVICE_DSR ||
-	       (service->flags & (SERVICE_FULL_NAT | SERVICE_CROSS_FAMILY | SERVICE_SNI | SERVICE_PROXY_V1 |
-				  SERVICE_PROXY_V2)) == SERVICE_FULL_NAT;
+	return !(service->flags & ~(SERVICE_ROUTES | SERVICE_PERSISTENT | SERVICE_HAS_VIP | SERVICE_SAME_PORT |
+				    SERVICE_REJECT | SERVICE_REJECT_UNNAMED | SERVICE_FULL_NAT | SERVICE_DSR |
+				    SERVICE_TUNNEL | SERVICE_LOCAL | SERVICE_ROUND_ROBIN | SERVICE_LEAST |
+				    SERVICE_STORED | SERVICE_ACCESS | SERVICE_PER_DATAGRAM | SERVICE_LOCAL_CLIENTS));
 }
 
 /* Whether a listener with these flags can reach a target. Only tunnels and :cross-family reach the other family. */
