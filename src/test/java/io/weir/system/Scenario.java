@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -40,7 +41,7 @@ record Scenario(
             sprinkle(own, Kind.TRAFFIC, 0.6, random);
             services.add(new Service(number, own));
         }
-        services.replaceAll(service -> withNewerOptions(service, random));
+        services.replaceAll(service -> withNewerOptions(service, random, seed));
         for (Feature feature : Kind.NEWER_SITE.features()) {
             if (random.nextBoolean()
                     && features.containsAll(feature.needs())
@@ -55,10 +56,14 @@ record Scenario(
     }
 
     /** These options are chosen last and add no other feature, so the scenario is otherwise the same without them. */
-    private static Service withNewerOptions(Service service, Random random) {
+    private static Service withNewerOptions(Service service, Random random, long seed) {
         Set<Feature> own = EnumSet.copyOf(service.features());
         for (Feature option : Kind.NEWER_OPTION.features()) {
-            if (random.nextBoolean() && own.containsAll(option.needs())) {
+            // An option at the end of the enum has its own generator, so that adding one changes no other choice.
+            Random generator = option.compareTo(Feature.SOURCE_NETWORKS) > 0
+                    ? Seed.random(Objects.hash(seed, service.number(), option.name()))
+                    : random;
+            if (generator.nextBoolean() && own.containsAll(option.needs())) {
                 add(own, option);
             }
         }
