@@ -1,7 +1,7 @@
 /**
- * Parses the EDN configuration file to a validated {@link io.weir.model.Desired}, writes it back, and compares
- * two configurations. All errors are reported together, with their paths and lines. It uses no clock, network or
- * interface. It delegates to these subpackages, which do not depend on it:
+ * Parses the EDN configuration file to a validated {@link io.weir.model.Desired}, writes it back, and compares two
+ * configurations. All errors are reported together, with their paths and lines. This package does not use the clock,
+ * the network or the host's interfaces. It delegates to these subpackages, which do not depend on it:
  *
  * <ul>
  *   <li>{@code edn}: parses text to a tree with line numbers

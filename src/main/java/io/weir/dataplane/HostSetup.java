@@ -58,7 +58,7 @@ final class HostSetup {
         refresh();
     }
 
-    /** Stops XDP redirects to an interface before it is detached. Many drivers accept them only while running XDP. */
+    /** Stops XDP redirects to an interface before detaching, as many drivers accept redirects only with XDP on. */
     void detach(String name) {
         stopRedirects(name);
         log(sysctls.closeLocalnet(Optional.of(name)));
@@ -89,7 +89,7 @@ final class HostSetup {
         return !forwarded && forwards();
     }
 
-    /** Records a target. Returns true if {@link #prepareAll} must now run: for the first IPv6 or loopback target. */
+    /** Records a target. Returns true for the first IPv6 or loopback target, so that {@link #prepareAll} must run. */
     boolean note(Endpoint target) {
         boolean ipv6 = target.address().family() == IpAddress.Family.V6;
         boolean loopback = !ipv6 && target.address().isLoopback();
@@ -135,8 +135,8 @@ final class HostSetup {
     }
 
     /**
-     * Sets route_localnet, which lets packets from outside reach 127.0.0.0/8. Attach the data path first, because the
-     * data path drops such packets.
+     * Sets route_localnet, which lets packets from other hosts reach 127.0.0.0/8. Attach the data path first, because
+     * only the data path stops other hosts from sending directly to loopback addresses.
      */
     private void openLocalnet(String name) {
         if (needsLocalnet()) {

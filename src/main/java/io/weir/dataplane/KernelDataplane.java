@@ -217,12 +217,12 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         });
     }
 
-    /** Returns why the kernel refused the BPF program for SNI routes; empty if it did not. Thread-safe. */
+    /** Returns why the kernel refused the BPF program for SNI routes; empty if there was no refusal. Thread-safe. */
     public Optional<String> delayedBindingRefusal() {
         return delayedBindingRefusal;
     }
 
-    /** Invalidates cached next hops. While no Weir process runs, the data path refreshes them every second instead. */
+    /** Invalidates cached next hops. Without a running Weir process, the data path refreshes them every second. */
     @Override
     public void networkChanged() {
         KernelErrors.run(() -> {
@@ -244,7 +244,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         KernelErrors.run(sourceNat::reviewPorts);
     }
 
-    /** Stores the MACs of a VIP's servers on other hosts. Only for VIPs with a server on this host. Thread-safe. */
+    /** For each DSR VIP with a server on this host, stores the MACs of the VIP's other servers. Thread-safe. */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects.map(MapShape.SERVER_MACS), macs));
     }

@@ -62,7 +62,7 @@ final class SourceNat {
     private boolean isStarted;
     private boolean hasPorts;
 
-    /** Whether any listener has translated between IPv4 and IPv6. Only then do local targets need a source address. */
+    /** Whether any listener translates between IPv4 and IPv6. If so, targets on this host need a NAT source too. */
     private boolean crossesFamilies;
 
     SourceNat(BpfObjects objects, ConfigTables tables, Sizes sizes, HostRecord record) {
@@ -73,7 +73,11 @@ final class SourceNat {
         this.sysctls = new Sysctls(record);
     }
 
-    /** After a restart, call this for each adopted listener before routing starts, or local targets lose their source. */
+    /**
+     * Records whether a listener translates between IPv4 and IPv6. After a restart, call this for each existing
+     * listener before {@link #startRouting}, which would otherwise clear the NAT source address of targets on this
+     * host.
+     */
     synchronized void noteFamilies(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {
             crossesFamilies = true;

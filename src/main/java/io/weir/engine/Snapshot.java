@@ -156,7 +156,7 @@ public record Snapshot(
         OPERATOR
     }
 
-    /** Whether the list has the same ProxyStatus instances as this snapshot. True if only counters have changed. */
+    /** Whether the list has the same ProxyStatus instances as this snapshot, as it does if only counters changed. */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
         if (proxies.size() != others.size()) {
             return false;
@@ -169,7 +169,7 @@ public record Snapshot(
         return true;
     }
 
-    /** The targets with the same index in both snapshots. Counters read between the snapshots are valid for these. */
+    /** Returns the targets whose index is the same in both snapshots, so that counters read in between are theirs. */
     public Map<Integer, Endpoint> targetsStillIn(Snapshot later) {
         Map<Integer, Endpoint> kept = HashMap.newHashMap(targets.size());
         targets.forEach(kept::put);

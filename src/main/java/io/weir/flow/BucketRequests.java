@@ -3,7 +3,7 @@ package io.weir.flow;
 import java.time.Duration;
 import java.util.BitSet;
 
-/** Tracks which hash buckets of a peer's flows must be requested again. Each reason has its own retry rule. */
+/** Tracks which hash buckets of a peer's flows must be requested again. The retry delay depends on the reason. */
 final class BucketRequests {
 
     /** The hash buckets in which this node's copy of the peer's flows is wrong or incomplete. */
@@ -16,12 +16,12 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The hash buckets with duplicates: flows that both this node and the peer forward. A node gives up its duplicate
-     * once it has been idle for 2 s, so the retry waits slightly longer.
+     * The hash buckets with flows that both this node and the peer forward. A node gives up such a flow once its own
+     * copy has been idle for 2 s, so the retry waits slightly longer than 2 s.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
-    /** The local hash buckets of the flows in {@link #contested}. Each node has its own hash, so the buckets differ. */
+    /** This node's hash buckets for the flows in {@link #contested}. They differ, as each node has its own hash key. */
     private BitSet contestedHere = new BitSet();
 
     /**

@@ -121,8 +121,8 @@ final class FlowExchange {
     }
 
     /**
-     * Handles a flow that reuses the addresses and ports of an earlier flow. A peer with an older version of Weir may
-     * not support the new flow's kind, and would keep the earlier flow. This method sends that peer a close event.
+     * Handles a flow that reuses the addresses and ports of an earlier flow. If a peer's older Weir version does not
+     * support the new flow, the peer would keep the earlier flow. So this method sends that peer a close event.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && carried.contains(flow)) {
@@ -165,7 +165,7 @@ final class FlowExchange {
         orphans.dead(peer, survivors, now);
     }
 
-    /** Handles a peer that shut down cleanly. Its flows are taken over only later, as it may still forward them. */
+    /** Handles a peer that shut down cleanly. Its data path may still be forwarding, so the takeover is delayed. */
     void left(NodeId peer, long now) {
         clock = now;
         down(peer);
@@ -239,8 +239,8 @@ final class FlowExchange {
 
     /**
      * Probes idle connections after a peer reconnects, because their FIN or RST may have gone through that peer. The
-     * probes wait until the peer has acknowledged all flows. The reason: if the peer has the VIP, it gets the probes'
-     * replies. Without the flow, it would forward a reply without NAT, and the client would send an RST.
+     * probes wait until the peer has acknowledged all of this node's flows, because the peer gets the replies if it
+     * holds the VIP. A peer that lacks the flow would forward a reply without NAT, and the client would send an RST.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer -> Optional.ofNullable(outgoing.get(peer))

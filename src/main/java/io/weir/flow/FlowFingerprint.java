@@ -9,9 +9,9 @@ import java.util.Arrays;
  * Computes a flow's fingerprint, a 64-bit hash that two nodes use to compare their flows. The hash is keyed with a
  * shared secret, so that clients cannot choose addresses and ports that collide.
  *
- * <p>The top 45 bits hash the protocol, client and VIP. They identify the flow, and the top ten select its bucket. The
- * next 18 bits hash the target, the forwarding details and the top 45 bits. Without that last input, two flows could
- * swap targets without changing their bucket's checksum. The lowest bit is zero, and callers may use it.
+ * <p>The top 45 bits hash the protocol, client and VIP, and identify the flow. The top ten bits select its bucket. The
+ * next 18 bits hash the target, the forwarding details and the top 45 bits. Including the top 45 bits ensures that a
+ * bucket's checksum changes if two flows swap targets. The lowest bit is zero, and callers may use it.
  *
  * <p>With a million flows, the chance that any two have the same top 45 bits is 1 in 64. Those two flows are then
  * replicated as one.
@@ -53,7 +53,7 @@ final class FlowFingerprint {
                 .orElse(0L);
     }
 
-    /** Returns the hash input for source NAT or DSR. It is 0 for plain NAT, so that older versions hash the same. */
+    /** Returns the hash input for source NAT or DSR. It is 0 for plain NAT, to match the hashes of older versions. */
     private static long mode(FlowRecord flow) {
         if (flow.directReturn().isPresent()) {
             DirectReturn way = flow.directReturn().get();

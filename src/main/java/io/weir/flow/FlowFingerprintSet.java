@@ -23,7 +23,7 @@ final class FlowFingerprintSet {
 
     private final long secret;
 
-    /** An open-addressing hash table in which zero is a free slot. Bit 0 of an entry is its mark-and-sweep mark. */
+    /** An open-addressing hash table; 0 is a free slot. An entry's lowest bit is the mark for {@link #sweep}. */
     private Slots slots = new Slots(SMALLEST);
 
     private int size;

@@ -28,7 +28,7 @@ record FlowOwners(
         return carried.contains(flow);
     }
 
-    /** Returns the newest {@link FlowKind} that a peer's version supports. Assumes the newest if it is offline. */
+    /** Returns the newest {@link FlowKind} that a peer supports. An offline peer is assumed to support all kinds. */
     FlowKind heldBy(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
         return stream == null ? FlowKind.NEWEST : stream.holds();

@@ -106,7 +106,7 @@ final class IncomingStream {
         if (state == State.SILENT) {
             return;
         }
-        agreed = false; // a transfer in progress ends with a checksum, so ask for one only in state LIVE
+        agreed = false; // request checksums only in state LIVE, because a running transfer ends with one anyway
         if (state == State.LIVE) {
             answers.accept(new FlowFrame.Differ(stream));
         }
@@ -202,7 +202,7 @@ final class IncomingStream {
         if (!initial) {
             repairs++;
             if (!agreed && !flows.isOverfull()) {
-                requestRestart(now); // the resent flows were not the only difference, so request all flows
+                requestRestart(now); // the checksums still differ after the repair, so request all flows
             }
         }
     }
@@ -250,7 +250,8 @@ final class IncomingStream {
         asking = !due.isEmpty();
         if (asking) {
             askedAt = now;
-            owners.resend(owner, flows.requests().settle(now)); // so the peer sees which flows both nodes forward
+            // Resend this node's copies of the flows that both nodes forward, so that the peer sees the conflict too.
+            owners.resend(owner, flows.requests().settle(now));
             answers.accept(new FlowFrame.Ask(stream, due));
         }
     }

@@ -12,9 +12,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Decides which node takes over (claims) each flow of an absent node, the owner. The remaining nodes divide the flows
- * by rendezvous hashing. A dead owner's flows are claimed at once. An owner that shut down cleanly, or was missing when
- * this process started, may still forward packets and may return. Its flows wait for {@link Replication#ABSENCE}.
+ * Decides which node takes over (claims) each flow of an absent node, called the owner. The remaining nodes divide the
+ * flows by rendezvous hashing. A dead owner's flows are claimed at once. If the owner shut down cleanly, or was missing
+ * when this process started, it may still forward or return. The claim then waits for {@link Replication#ABSENCE}.
  *
  * <p>Later, every node claims all flows that are still left. That way, no flow is lost even if the nodes had different
  * views of the cluster.
@@ -63,12 +63,12 @@ final class OrphanedFlows {
         absentees.put(owner, new Absentee(false, TRIES, now + ABSENCE_NANOS));
     }
 
-    /** Takes over this node's share of a dead peer's flows. This node counts as a survivor even if not listed. */
+    /** Takes over this node's share of a dead peer's flows. {@code survivors} need not include this node. */
     void dead(NodeId owner, Collection<NodeId> survivors, long now) {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                claim(other, survivors); // redistribute the flows of "other" that were assigned to the dead node
+                claim(other, survivors); // the dead node had a share of this absent node's flows; redistribute it
             }
         });
     }
@@ -132,7 +132,7 @@ final class OrphanedFlows {
      * messages are needed (rendezvous hashing, Thaler and Ravishankar 1998). This node is always a candidate.
      */
     private boolean isOwnShare(FlowRecord flow, List<NodeId> heirs) {
-        // All nodes must get the same hash. So use no secret key, and omit the target, on which nodes may disagree.
+        // All nodes must compute the same hash, so use no secret key. Omit the target, as nodes may disagree on it.
         long identity = FlowFingerprint.identity(FlowFingerprint.of(flow, 0));
         long own = score(identity, self);
         return heirs.stream().noneMatch(other -> {

@@ -15,8 +15,8 @@ import java.util.Deque;
  * any         ── the queue is full, an event was lost, or the peer requests it ──▶ HELLO_SENT, in a new stream
  * </pre>
  *
- * From SYNCING on, each flow event is sent in order. A flow may be sent both by the scan and as an event. The peer can
- * trust the later message, because each batch of scanned flows is read before the events that follow it in the stream.
+ * From SYNCING on, each flow event is sent in order. A flow may be sent twice: by the scan and as an event. The later
+ * message is then the current one, because scanned flows are queued before any event that happens after they are read.
  */
 final class OutgoingStream {
 
@@ -152,8 +152,8 @@ final class OutgoingStream {
         if (batch.isEmpty()) {
             batchSince = now;
         }
-        // The peer adds the same delay to every flow in a frame, measured from when the first flow was added.
-        // A flow added much later would appear too old, so it starts a new frame.
+        // The peer adds the frame's delay to the age of each flow, and that delay counts from the frame's first flow. A
+        // flow added much later would therefore appear too old, so it starts a new frame.
         if (now - batchSince <= WALK_LINGER_NANOS && batch.add(open, flow)) {
             return true;
         }

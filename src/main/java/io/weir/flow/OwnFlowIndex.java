@@ -18,10 +18,10 @@ final class OwnFlowIndex {
 
     private final FlowFingerprintSet flows;
 
-    /** The flows by kind, except PLAIN. The checksums for an older peer omit the kinds that it does not support. */
+    /** The flows of each kind except PLAIN, so that checksums can omit the kinds that an older peer cannot store. */
     private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
-    /** Creates a set for {@link #special}. A field, because a lambda per flow costs more than indexing the flow. */
+    /** Creates a set for {@link #special}. It is stored in a field, because creating a lambda per flow is slow. */
     private final Function<FlowKind, FlowFingerprintSet> makeSpecial;
 
     /** The number of flows opened so far, indexed by the ordinal of their {@link FlowKind}. */

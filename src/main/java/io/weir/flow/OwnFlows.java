@@ -27,8 +27,8 @@ public interface OwnFlows {
 
     /**
      * Returns the id of the flow table. The id changes when the table is recreated, as after a reboot, but not when
-     * only the process restarts. A peer uses the id when this node stops reporting a flow. The same id means that the
-     * flow has ended, and a new id means that the flow was lost with the old table.
+     * only the process restarts. If this node stops reporting a flow, its peers check the id. With the same id, the
+     * flow has ended. With a new id, the flow was lost with the old table.
      */
     long table();
 

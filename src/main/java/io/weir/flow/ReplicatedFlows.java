@@ -21,8 +21,8 @@ import java.util.function.Predicate;
  * Times are in nanoseconds.
  *
  * <p>Two nodes may forward the same flow. They then compare its idle times at growing intervals. A node gives the flow
- * up once its copy has been idle for two seconds longer; the margin is needed because idle times are in whole seconds.
- * If the peer closes a flow that this node still forwards, this node resends the flow to the peer.
+ * up once its copy has been idle two seconds longer than the other copy (idle times are in whole seconds). If the peer
+ * closes a flow that this node still forwards, this node resends the flow to the peer.
  *
  * <p>This class keeps a hash of each reported flow, even if the replica does not fit into the kernel's table. The
  * number of hashes is limited to twice the table's capacity. A peer that exceeds this limit counts as out of sync. Its
@@ -30,7 +30,7 @@ import java.util.function.Predicate;
  */
 final class ReplicatedFlows {
 
-    /** A node gives up a flow that a peer also forwards if the local copy is idle this much longer than the peer's. */
+    /** If both nodes forward a flow, this node gives it up once its copy has been idle this much longer. */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
@@ -215,7 +215,7 @@ final class ReplicatedFlows {
                             shadows.handOver(owner, peer, others.remove(peer));
                         }
                     },
-                    // This replica may have overwritten another peer's replica with the same key. Request that again.
+                    // This replica may have overwritten another peer's replica, so ask the others to resend theirs.
                     () -> owners.requestFromOthers(owner, flow));
             return other.isEmpty();
         };
@@ -273,8 +273,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies the change that precedes the close event at {@code index}, if that change has FIN or RST flags. The close
-     * event itself has no flags, so this node's own copy of the flow would stay open.
+     * Applies the FIN or RST flags from the flow's last change before the close event at {@code index}. A close event
+     * has no flags, so without the earlier change, this node's own copy of the flow would stay open.
      */
     private void applySkippedCloseFlags(List<Change> changes, long[] fingerprints, int index, long late, long now) {
         for (int i = index - 1; i >= 0; i--) {
@@ -344,7 +344,7 @@ final class ReplicatedFlows {
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
         // Both nodes forward these flows. Request them again later, to see which node should give them up. Skip a flow
-        // if the peer's version is too old to read this node's copy, because that peer never gives the flow up.
+        // if the peer is too old to read this node's copy of it, because the peer would then never give the flow up.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

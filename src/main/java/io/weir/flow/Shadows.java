@@ -14,12 +14,12 @@ import java.util.function.Predicate;
 public interface Shadows {
 
     /**
-     * Stores replicas of a peer's flows. A stored flow may have the same addresses and ports as a new one. If their
-     * targets or TCP sequence offsets differ, they are different connections, and the newer connection is kept.
+     * Stores replicas of a peer's flows. A stored flow may have the same addresses and ports as an incoming flow. If
+     * their targets or TCP sequence offsets differ, they are different connections, and the newer one is kept.
      *
      * <p>Otherwise they are the same connection. A stored replica is then replaced, even if it came from another peer.
-     * A flow that this node forwards itself is kept if it had a packet in the last two seconds, or more recently than
-     * the peer's flow. If not, it becomes a replica of the peer's flow.
+     * A flow that this node forwards itself is kept if its last packet is under two seconds old, or is newer than the
+     * peer's last packet. In all other cases, this node's flow becomes a replica of the peer's flow.
      *
      * <p>This node also keeps its flow if the peer has missed the close and still reports the connection as open. This
      * applies to a closing full NAT flow, and to a DSR flow that the client has closed.

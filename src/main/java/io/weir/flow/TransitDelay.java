@@ -1,9 +1,9 @@
 package io.weir.flow;
 
 /**
- * Estimates a frame's network delay. The offset between the sender's clock and ours is unknown, so the result is how
- * much slower a frame was than the fastest frame so far. To allow for clock drift, the fastest frame's transit time is
- * raised by 1 ms every 10 seconds.
+ * Estimates a frame's network delay. The offset between the sender's clock and ours is unknown, so the delay is
+ * measured relative to the fastest frame so far. To allow for clock drift, that baseline is raised by 1 ms every 10
+ * seconds.
  */
 final class TransitDelay {
 

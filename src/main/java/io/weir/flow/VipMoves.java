@@ -10,12 +10,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Transfers idle TCP connections to the node that their VIP has moved to. Active connections move by themselves with
- * their next packet. Idle ones would stay with the old node, unseen by the new node's limits and admin commands.
+ * Transfers idle TCP connections to the node that their VIP has moved to. Active connections move with their next
+ * packet. Idle ones would stay on the old node, where the new node's limits and admin commands cannot see them.
  *
  * <p>A node that gains an address takes over the flows to that address. A node that loses an address probes its idle
- * flows, and the replies move each flow to the node that now gets the traffic. The probes also cover a VIP that is
- * reached through a gateway address, where only that gateway address moves.
+ * flows, and the replies move each flow to the node that now gets the traffic. The probes also work if the VIP is
+ * routed through a floating gateway address, and only that address moves.
  */
 final class VipMoves {
 
@@ -65,7 +65,7 @@ final class VipMoves {
         }
     }
 
-    /** Whether to take over the flow because its VIP moved here. Skips closed flows, or two nodes would log them. */
+    /** Whether the flow's VIP has moved here. False for a closed flow, which would otherwise be logged by two nodes. */
     private boolean hasMovedHere(FlowRecord flow) {
         return flow.protocol() == Protocol.TCP
                 && flow.closeFlags().isOpen()

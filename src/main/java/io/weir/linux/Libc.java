@@ -73,7 +73,7 @@ public final class Libc {
 
     /**
      * Allocates memory without touching its pages. The memory is freed when the arena closes. This uses mmap, because
-     * malloc may keep freed memory: up to twice the size of a large freed block (see M_MMAP_THRESHOLD in mallopt(3)).
+     * after a large block is freed, malloc may retain up to twice that much memory (M_MMAP_THRESHOLD in mallopt(3)).
      */
     public static MemorySegment allocate(long bytes, Arena arena) {
         return mmap(

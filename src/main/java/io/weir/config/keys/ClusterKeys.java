@@ -56,7 +56,7 @@ public final class ClusterKeys {
                         gossip(atStart.part(Cluster::gossip)),
                         detection(atStart.part(Cluster::detection)),
                         sync(keys.part(Cluster::sync)),
-                        // Turning encryption on or off needs a restart, because doing so live would split the cluster.
+                        // Turning encryption on or off needs a restart, as a live change would split the cluster.
                         keys.restart(Restart.OF_FIRST_AND_LAST)
                                 .key("keyring-file", "file of the keys that encrypt the traffic")
                                 .maybe(Kind.path(), "none", Cluster::keyringFile),

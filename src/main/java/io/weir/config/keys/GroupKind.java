@@ -27,7 +27,7 @@ import java.util.function.Function;
 /** Reads and writes the targets of a group: a string or a map for one target, a vector for several. */
 public final class GroupKind implements Kind<Group> {
 
-    /** An instance for writing target lists and their schema. Do not parse with it: it lacks a proxy's defaults. */
+    /** Only for writing target lists and their schema. It cannot parse targets, as it has no proxy's defaults. */
     public static final GroupKind ANY = new GroupKind(HealthCheck.DEFAULT, List.of());
 
     private final Kind<HealthCheck> healthCheck;
@@ -37,7 +37,8 @@ public final class GroupKind implements Kind<Group> {
      * Creates the parser for the target lists of one proxy.
      *
      * @param healthDefaults the default values for a target's {@code :health-check}
-     * @param listener the proxy's ports if it listens on several, else empty. If not empty, targets may omit the port
+     * @param listener the proxy's listening ports if it has several, otherwise empty. With several listening ports, a
+     *     target may omit its own port
      */
     public GroupKind(HealthCheck healthDefaults, List<PortRange> listener) {
         this.healthCheck = HealthCheckKeys.STRUCTURE.over(healthDefaults);

@@ -98,8 +98,8 @@ public final class HealthCheckKeys {
     }
 
     /**
-     * Groups consecutive HTTP status codes for output. Only long runs are written as ranges. Earlier Weir versions
-     * cannot parse ranges, so this keeps typical lists readable for them.
+     * Groups consecutive HTTP status codes into ranges for output. Only long runs become ranges, so that earlier Weir
+     * versions, which cannot parse ranges, can still read a typical list.
      */
     private static List<List<Integer>> ranges(List<Integer> codes) {
         List<List<Integer>> ranges = new ArrayList<>();

@@ -84,8 +84,8 @@ public final class ListenKeys {
         if ((keys.has("address") || keys.has("addresses")) && addresses.isEmpty()
                 || keys.has("interfaces") && interfaces.isEmpty()
                 || keys.has("protocols") && protocols.isEmpty()) {
-            // One of these keys has an invalid value, so skip the whole listener. With the key's default instead, the
-            // listener would match more traffic than intended, and could falsely conflict with other listeners.
+            // The address, interface or protocol is invalid, so skip the whole listener. If the default were used
+            // instead, the listener would match too much traffic, and false conflicts could be reported.
             return Optional.empty();
         }
         Set<Protocol> taken = Set.copyOf(protocols.orElse(List.of(Protocol.values())));

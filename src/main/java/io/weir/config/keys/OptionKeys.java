@@ -50,7 +50,6 @@ final class OptionKeys {
         return value;
     }
 
-    /** Returns a copy of the proxy with all parsed options set. */
     Proxy applied(Proxy plain) {
         Proxy proxy = plain;
         for (UnaryOperator<Proxy> option : read) {

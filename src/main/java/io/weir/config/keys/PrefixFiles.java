@@ -41,7 +41,7 @@ public final class PrefixFiles {
                     Kind.parsed(Cidr::parse, "write a prefix or an address as a string"), ALLOWED)
             .as(Prefixes::of, Prefixes::all);
 
-    /** The form {@code {:file "path"}}. The output includes a checksum, so a reload can detect a changed file. */
+    /** Parses {@code {:file "path"}}. The output adds the file's checksum, so that a reload detects a change. */
     private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {
         Optional<Path> file = keys.key("file", "")
                 .required(
@@ -58,8 +58,8 @@ public final class PrefixFiles {
     });
 
     /**
-     * The value of {@code :allow} and {@code :deny}: a vector of prefixes, or a file with one prefix per line. The
-     * file is read only for EDN text, never for JSON from the admin API.
+     * Parses the value of {@code :allow} or {@code :deny}: a vector of prefixes, or a file with one prefix per line.
+     * The file is loaded only if the configuration is EDN text, and never if it is JSON from the admin API.
      */
     static final Kind<Prefixes> KIND = Kind.orMap(
             LISTED, NAMED.checked(PrefixFiles::contentOf), list -> list.file().isPresent());

@@ -24,7 +24,7 @@ public final class RouteKeys {
 
     private static final Map<String, Object> TARGETS_ONCE = Map.of("oneOf", JsonSchema.either("target", "targets"));
 
-    /** For output and the JSON schema only. The parser calls {@link #ofSources} with each proxy's defaults. */
+    /** Used only to write source routes and their JSON schema. Parsing uses {@link #ofSources} instead. */
     public static final Structure<SourceRoute> SOURCE_ROUTE = ofSources(GroupKind.ANY);
 
     public static final Structure<SniRoute> SNI_ROUTE = ofNames(GroupKind.ANY);
@@ -73,7 +73,7 @@ public final class RouteKeys {
                 .optional(Kind.flag(), false, value);
     }
 
-    /** Parses a prefix or host name. Text such as 10.0.0.300 is parsed as a prefix, for a better error message. */
+    /** Parses a prefix or a host name. A bad address such as 10.0.0.300 is reported as an invalid prefix. */
     private static Source source(String text) {
         boolean address = text.indexOf('/') >= 0 || text.indexOf(':') >= 0 || text.matches("[0-9.]*");
         return address ? new Source.Prefix(Cidr.parse(text)) : new Source.Host(HostName.parse(text));

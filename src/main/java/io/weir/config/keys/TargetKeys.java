@@ -53,7 +53,7 @@ public final class TargetKeys {
 
     public record Member(Target target, TargetOptions options, boolean isOptional) {}
 
-    /** Used only for output and the JSON schema. Parsing uses {@link #read}, which takes the proxy's defaults. */
+    /** Used only to write targets and their JSON schema. {@link #read} parses targets with the proxy's defaults. */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
                     ALLOWED,
                     keys -> read(keys, HealthCheckKeys.STRUCTURE, List.of()).member())
@@ -173,7 +173,7 @@ public final class TargetKeys {
         return listener.isEmpty() ? keys.refuse("port", "is missing; ports are 1-65535") : Optional.of(0);
     }
 
-    /** Reads a target's port. A range equal to the listener's range is accepted, and means the same as no port. */
+    /** Reads a target's port. The listener's own port range is accepted too, and is the same as omitting the port. */
     private static Optional<Integer> portOrSame(Value value, List<PortRange> listener) {
         if (!CommonKinds.isRange(value)) {
             return PORT.read(value);

@@ -22,7 +22,7 @@ import java.util.SortedMap;
 /** Finds parts of a configuration that are valid alone but contradict each other, and reports their lines. */
 public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings findings) {
 
-    /** Adds all contradictions to {@code findings}. The key of each valid proxy is its position in the file. */
+    /** Adds all contradictions to {@code findings}. {@code proxies} has the valid proxies by position in the file. */
     public static void find(
             SortedMap<Integer, Proxy> proxies, Settings settings, Lines lines, ConfigFindings findings) {
         Contradictions contradictions = new Contradictions(List.copyOf(proxies.keySet()), lines, findings);
@@ -78,7 +78,7 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
             case Contradiction.Loopback target -> refuse(path, target.text());
             case Contradiction.NoPort target -> refuse(path, target.text());
             case Contradiction.WrongSum _, Contradiction.TargetTwice _ -> {
-                // Weights need not sum to 100, and the parser (GroupKind) already reports duplicate targets.
+                // Nothing to report: any sum of weights is allowed, and GroupKind already reports duplicate targets.
             }
         }
     }

@@ -72,7 +72,7 @@ public final class IneffectiveSettings {
         return found.findings.errors();
     }
 
-    /** Returns a note if a proxy with SNI routes accepts UDP, as is the default. HTTP/3 bypasses SNI routes. */
+    /** Returns a note for each proxy with SNI routes that also accepts UDP, because HTTP/3 bypasses those routes. */
     public static Stream<String> quicNotes(Desired desired) {
         return desired.proxies().stream()
                 .filter(proxy -> !proxy.sniRoutes().isEmpty()
@@ -83,7 +83,7 @@ public final class IneffectiveSettings {
                                 + " :protocols [:tcp] under :listen");
     }
 
-    /** Returns a note if a group's weights sum to nearly 100. They are probably percentages with a typo. */
+    /** Returns a note if a group's weights sum to nearly 100, which suggests percentages with a typo. */
     public static Stream<String> weightNotes(Desired desired) {
         return desired.proxies().stream()
                 .flatMap(

@@ -23,7 +23,7 @@ public final class AddressText {
         }
     }
 
-    /** Whether the text is probably a mistyped address, such as 10.1.0.o with a letter that looks like a digit. */
+    /** Whether the text is an IPv4 address with a letter in place of a similar digit, such as 10.1.0.o. */
     public static boolean isMistyped(String text) {
         return text.matches("(?:[0-9oOlIBS]{1,3}\\.){3}[0-9oOlIBS]{1,3}") && !isAddress(text);
     }

@@ -19,7 +19,7 @@ public final class Keys<R> {
     private final Optional<R> defaults;
     private final Restart restart;
 
-    /** Receives the declarations; null while a configuration is read, which needs none of them. */
+    /** Receives each key's declaration. Null while parsing a configuration, which does not need the declarations. */
     private final @Nullable Consumer<Key<R, ?>> declared;
 
     private Keys(Section section, Optional<R> defaults, Restart restart, @Nullable Consumer<Key<R, ?>> declared) {
@@ -103,7 +103,7 @@ public final class Keys<R> {
             }
         }
 
-        /** Reads a key with a default. An invalid value is reported and replaced by the default, to keep parsing. */
+        /** Reads a key with a default. An invalid value is reported, and parsing continues with the default. */
         public <T> T optional(Kind<T> kind, Function<R, T> value) {
             return optional(kind, value.apply(defaults.orElseThrow()), value);
         }

@@ -54,7 +54,7 @@ public interface Kind<T> extends Reader<T> {
         };
     }
 
-    /** Returns this type with an additional validation rule. The rule either reports an error or returns the value. */
+    /** Returns this value type with an extra validation rule, which either reports an error or returns the value. */
     default Kind<T> checked(BiFunction<Value, T, Optional<T>> rule) {
         return of(value -> read(value).flatMap(found -> rule.apply(value, found)), this::write, this::schema);
     }
@@ -106,7 +106,6 @@ public interface Kind<T> extends Reader<T> {
                 () -> JsonSchema.type("boolean"));
     }
 
-    /** Accepts any string that is not blank. */
     static Kind<String> text(String allowed) {
         return of(
                 value -> value.edn() instanceof Edn.Text text && !text.value().isBlank()
@@ -138,7 +137,6 @@ public interface Kind<T> extends Reader<T> {
                 reader, key -> key, () -> JsonSchema.type("string", "pattern", "^" + pattern + "$", "writeOnly", true));
     }
 
-    /** Accepts a string that matches a regular expression. */
     static Kind<String> text(String expression, String allowed) {
         Pattern pattern = Pattern.compile(expression);
         return of(
@@ -151,7 +149,7 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static <E extends Enum<E>> Kind<E> oneOf(Class<E> type) {
-        // List the keywords lazily: each proxy creates a dozen of these kinds, and most never read a value.
+        // List the keywords lazily: each proxy creates a dozen enum parsers, and most of them are never used.
         Supplier<List<String>> words =
                 () -> Stream.of(type.getEnumConstants()).map(Keyword::nameOf).toList();
         return of(

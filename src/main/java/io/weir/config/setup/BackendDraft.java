@@ -82,9 +82,7 @@ public record BackendDraft(
         return commands;
     }
 
-    /**
-     * Sets up a tunnel on the kernel's default tunnel device (such as tunl0), which accepts packets from any sender.
-     */
+    /** Returns commands to set up the kernel's default tunnel device (such as tunl0), which accepts any sender. */
     private List<String> tunnel(IpAddress vip, Family outer) {
         boolean isV4 = vip.family() == Family.V4;
         record Device(String module, String name) {}
@@ -102,7 +100,7 @@ public record BackendDraft(
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        if (isV4) { // the device's rp_filter = 2 overrides all/rp_filter, because the kernel uses the higher value
+        if (isV4) { // the kernel uses the higher of all/rp_filter and the device's rp_filter, so 2 wins
             // Loose reverse path filtering (rp_filter = 2) works only if the device has an address.
             commands.addAll(List.of(setting(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }

@@ -96,7 +96,7 @@ final class ConfigurationDraft {
         return named.isEmpty() ? usual : named;
     }
 
-    /** Returns :source-addresses for a BGP setup. It is set per node, not per proxy, because each node's differs. */
+    /** Returns the node-wide :source-addresses setting for a BGP setup, in which each node has its own addresses. */
     static String ownSources(SetupRequest request, InterfacePlacement place) {
         return sourcesKey(
                 "\n  ",
@@ -163,7 +163,7 @@ final class ConfigurationDraft {
                 .collect(Collectors.joining("\n                    "));
     }
 
-    /** Returns a target's port settings. A target that serves several listener ports is health-checked on the first. */
+    /** Returns a target's port settings. If the target serves several ports, its health check uses the first port. */
     private static String port(Endpoint target, SetupRequest request) {
         if (target.hasPort()) {
             return " :port " + target.port();
@@ -175,7 +175,7 @@ final class ConfigurationDraft {
         return request.protocol() == Protocol.UDP ? "" : " :health-check {:port " + first.replaceFirst("-.*", "") + "}";
     }
 
-    /** Returns the health check settings. UDP gets no default check, because a valid request depends on the service. */
+    /** Returns the health check settings. UDP targets are not checked, because a probe must be service-specific. */
     private static String checks(SetupRequest request) {
         return request.protocol() == Protocol.UDP ? """
                   ;; To check the targets, give the proxy a :health-check such as {:type :dns}, {:type :udp} or {:type :ping}

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
  * @param clients the client-facing interface of each VIP
  * @param own this host's address for traffic to its peer; empty without a peer
  * @param gateways the backends' default gateways, each with this host's address in the same network
- * @param sources the requested source addresses that are neither VIPs nor in a source network, each with this host's
- *     address in the same network
+ * @param sources the requested NAT source addresses, each with this host's address in the same subnet. Omits VIPs, and
+ *     addresses in a prefix that BGP announces
  * @param hairpins the VIPs whose clients are on the same link as the backends
  * @param routed the VIPs that have a backend behind a router
  * @param routerId with BGP, an address of this host, preferably IPv4
@@ -138,8 +138,8 @@ record InterfacePlacement(
     }
 
     /**
-     * Checks that a VRRP pair has a NAT source address that fails over with the VIP. A VIP can be that address if the
-     * backends have its family and are on its interface. Otherwise the request must name a separate floating address.
+     * Checks that a VRRP pair has a NAT source address that fails over with the VIP. A VIP can serve as the source if
+     * the backends have the VIP's address family and interface. Otherwise the request must name a floating address.
      */
     private static void requireMovingSource(
             IpAddress vip, Map<IpAddress, String> clients, SetupRequest request, Network network) {

@@ -15,7 +15,7 @@ public interface Network {
     /** The addresses of all interfaces but the loopback. */
     List<Held> addresses();
 
-    /** The interface by which packets to an address leave; empty if there is no route, or if the address is this host's. */
+    /** Returns the outgoing interface for an address; empty if there is no route or the address is this host's. */
     Optional<String> interfaceTo(IpAddress address);
 
     /**

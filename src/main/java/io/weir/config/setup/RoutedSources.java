@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Plans the source networks of a BGP setup in full NAT. The data path trusts a target's reply only if it arrives on the
- * interface that leads to the target. So only the routers on that interface may learn the source networks.
+ * Plans which routers learn the prefixes of the full NAT source addresses by BGP. The data path accepts a target's
+ * reply only on the interface that leads to the target, so only routers on that interface may learn the prefixes.
  */
 public final class RoutedSources {
 
@@ -69,7 +69,7 @@ public final class RoutedSources {
         return targetInterfaces(router.family()).anyMatch(name -> link.equals(Optional.of(name)));
     }
 
-    /** Returns the suffix of BIRD's export condition for a router; empty if the router gets all routes. */
+    /** Returns the extra BIRD filter terms that limit the routes exported to a router; empty if it gets all routes. */
     String exportCondition(IpAddress router) {
         String prefixes = request.sourceNetworks().stream()
                 .filter(prefix -> prefix.address().family() == router.family())
@@ -87,7 +87,7 @@ public final class RoutedSources {
         return carriesClients ? "" : " && net ~ [ " + prefixes + " ]";
     }
 
-    /** Returns what the operator must provide in the network, and a warning if connections would end with this node. */
+    /** Lists requirements for the operator's network, and warns if a node's failure would break its connections. */
     List<String> notes() {
         List<String> notes = new ArrayList<>();
         for (Cidr prefix : request.sourceNetworks()) {

@@ -48,7 +48,7 @@ public final class Setup {
                 ofPeer, ConfigurationDraft.ownSources(request, place).strip());
     }
 
-    /** Replaces the source addresses in a peer's hand-written file with {@code own}, unless that list is empty. */
+    /** Puts the source addresses {@code own} into a peer's hand-written configuration. An empty list is ignored. */
     public static String withSources(String ofPeer, List<IpAddress> own) {
         return withSourcesKey(ofPeer, ConfigurationDraft.sourcesKey("", own));
     }
@@ -115,7 +115,7 @@ public final class Setup {
                 .toList();
     }
 
-    /** Returns the addresses to configure on this host, with their interfaces. Empty if keepalived manages them. */
+    /** Returns the VIPs and source addresses to configure, with their interfaces; empty if keepalived adds them. */
     private Stream<Map.Entry<IpAddress, String>> ownAddresses() {
         Map<IpAddress, String> wanted = new LinkedHashMap<>(request.peering().isPresent() ? Map.of() : place.clients());
         place.sources().forEach((source, placement) -> wanted.put(source, placement.interfaceName()));

@@ -43,7 +43,7 @@ public record SetupRequest(
      * @param as this host's AS number
      * @param routerAs the routers' AS number; empty to accept any other AS
      * @param morePeers the load balancers besides this host and its peer
-     * @param sourceNetworks the prefixes that contain the source addresses of all nodes, and are announced by all
+     * @param sourceNetworks the prefixes that contain the nodes' NAT source addresses; every node announces them
      */
     public record Peering(
             List<IpAddress> routers,
@@ -66,8 +66,8 @@ public record SetupRequest(
     }
 
     /**
-     * Returns the address family of a VIP's backends. It is the VIP's family, except in full NAT if no backend has that
-     * family.
+     * Returns the address family of a VIP's backends. Normally this is the VIP's own family. In full NAT, it is the
+     * other family if all backends belong to the other family.
      */
     IpAddress.Family backendFamily(IpAddress vip) {
         List<IpAddress.Family> families =
@@ -77,7 +77,7 @@ public record SetupRequest(
                 : families.getFirst();
     }
 
-    /** Returns the first VIP that has the address family of this VIP's backends, preferably this VIP itself. */
+    /** Returns this VIP if its backends have the same address family, or else the first VIP in the backends' family. */
     Optional<IpAddress> vipForBackends(IpAddress vip) {
         return Stream.concat(Stream.of(vip), vips.stream())
                 .filter(other -> other.family() == backendFamily(vip))

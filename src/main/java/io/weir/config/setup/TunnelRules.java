@@ -43,9 +43,9 @@ final class TunnelRules {
         int guePort = draft.directReturn().guePort();
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
-                // Filter each inner IP family that the tunnel device accepts. An IPv6 tunnel device accepts both. IPv4
-                // tunnels have one device per inner family. Leave an IPv4 tunnel device unfiltered if no VIP needs it,
-                // because other software may use that device.
+                // Filter the packets of each tunnel device in use. The IPv6 tunnel device accepts both inner IP
+                // families, so filter both. IPv4 tunnels have one device per inner family. If no VIP has that family,
+                // leave the device unfiltered, because other software may use it.
                 if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
                     int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
                     commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));

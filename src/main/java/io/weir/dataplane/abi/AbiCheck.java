@@ -21,7 +21,7 @@ public final class AbiCheck {
 
     private static final Map<String, String> DESCRIPTIONS = describe(Abi.TYPES);
 
-    /** The hash omits listener flags. New flags are compatible: they use new bits, which older versions ignore. */
+    /** The ABI's hash. It omits the listener flags, because older versions safely ignore the bits of new flags. */
     private static final String HASH = hash(DESCRIPTIONS.entrySet().stream()
             .filter(type -> !type.getKey().equals("enum service_flag"))
             .map(Map.Entry::getValue)
@@ -58,7 +58,7 @@ public final class AbiCheck {
         return HASH;
     }
 
-    /** Keep this output stable. Its hash names the directory of pinned maps, which a newer version must find. */
+    /** Describes each type. Keep the text stable: newer versions find the directory of pinned maps by its hash. */
     private static Map<String, String> describe(Btf types) {
         Map<String, String> descriptions = new LinkedHashMap<>();
         for (String name : NAMES) {

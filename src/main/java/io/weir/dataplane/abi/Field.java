@@ -74,7 +74,7 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
                 | (bytes[at + 3] & 0xffL) << 24;
     }
 
-    /** Writes this field to a byte array. Weir runs without the C2 JIT, so arrays are faster than memory segments. */
+    /** Writes this field to a byte array, which is faster than a memory segment because the C2 JIT compiler is off. */
     public void set(byte[] struct, long value) {
         set(struct, 0, value);
     }

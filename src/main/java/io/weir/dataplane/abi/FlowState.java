@@ -29,7 +29,7 @@ public enum FlowState {
         return this == ESTABLISHED || this == CLOSING || this == SILENT;
     }
 
-    /** Whether the flow may be evicted. True for half-open flows, and for flows set up in a full table (GUEST). */
+    /** Whether the flow may be evicted: it is half open, or was established while the table was full (GUEST). */
     public boolean isHalfOpen() {
         return switch (this) {
             case SYN_SENT,

@@ -80,7 +80,7 @@ public final class NodeAbi {
         }
     }
 
-    /** The MAC of another host's server for a DSR VIP. Used only if this host also runs a server for that VIP. */
+    /** The MAC of a DSR server on another host. Stored only for VIPs that also have a server on this host. */
     public static final class ServerMac {
         public static final Layout LAYOUT = Layout.of("server_mac");
         public static final Field VIP = LAYOUT.field("vip");

@@ -10,8 +10,8 @@ import java.util.Optional;
  * connection limit, IPv4 flows fill about a third of the flow table, and IPv6 flows about two thirds. The free space
  * holds half-open flows, and lets almost every IPv4 lookup succeed in its first bucket.
  *
- * @param totals whether to allocate packet and byte counters for every flow. If false and statistics are enabled later,
- *     only 65,536 flows get counters. Other flows are reported with the reason {@code no_memory}
+ * @param totals whether to allocate packet and byte counters for every flow. If false, enabling statistics later gives
+ *     counters to only 65,536 flows. The remaining flows are reported with the reason {@code no_memory}
  * @param shadows the maximum number of flows replicated from peers
  */
 public record Sizes(int maxConnections, boolean totals, int shadows) {
@@ -54,14 +54,14 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /**
-     * Returns the number of hash sets in the index of source ports. The index is replaced only together with the flow
-     * table, so its size depends on that table's alone. The minimum holds the TIME-WAIT ports of one busy target.
+     * Returns the number of hash sets in the index of NAT source ports. It depends only on the flow table's size,
+     * because both are replaced together. The minimum is enough for the ports in TIME-WAIT to one busy target.
      */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** Returns 3/4 of the connection limit. Above it, new UDP and DSR flows, which can be spoofed, stay half open. */
+    /** Returns the flow count above which new UDP and DSR flows stay half open, because they may be spoofed. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

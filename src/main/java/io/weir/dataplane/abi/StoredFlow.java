@@ -87,8 +87,8 @@ public final class StoredFlow {
     }
 
     /**
-     * Returns the target's address and port, whose address family depends on the mode and the tunnel. Both arguments
-     * are 0 for a record from an earlier version that has no such fields.
+     * Returns the target's address and port. The flow's mode and tunnel determine the address family. Pass 0 for both
+     * if the record comes from an earlier version that lacks these fields.
      */
     public Flow.Peer target(int mode, int tunnel) {
         IpAddress.Family family = tunnel == 0 ? translatedFamily(family(), mode) : Tunnel.family(tunnel);
@@ -168,7 +168,7 @@ public final class StoredFlow {
         return (get(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) == 0 ? 0 : getInt(FlowAbi.Flow.CLIENT_HOP);
     }
 
-    /** Returns the TCP sequence translation of an SNI-routed flow. Empty if {@code scales} is 0, as in other flows. */
+    /** Returns the TCP sequence translation of an SNI-routed flow. Empty for other flows, whose {@code scales} is 0. */
     public static Optional<Flow.Splice> splice(int offset, int scales) {
         return scales == 0 ? Optional.empty() : Optional.of(new Flow.Splice(offset, scales));
     }

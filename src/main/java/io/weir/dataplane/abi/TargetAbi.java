@@ -56,7 +56,7 @@ public final class TargetAbi {
         private TargetCounters() {}
     }
 
-    /** One proxy's handshakes with one target. */
+    /** Counts the TCP handshakes between one proxy and one target, by outcome. */
     public static final class HandshakeCounts {
         public static final Layout LAYOUT = Layout.of("handshake_counts");
         public static final Field EVENTS = LAYOUT.field("events");

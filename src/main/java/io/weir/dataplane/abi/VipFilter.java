@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /**
  * A bitmap that lets the data path quickly skip packets that are not addressed to a current or former VIP. Each address
- * hashes to one bit. A set bit rules the address out, and a clear bit means that the address may be a VIP. A listener
+ * hashes to one bit. If the bit is set, the address is not a VIP; if it is clear, the address may be a VIP. A listener
  * that accepts any address clears all bits.
  */
 public final class VipFilter {

@@ -93,7 +93,7 @@ final class AttachmentStatus {
         return all;
     }
 
-    /** Refreshes the cache. A kernel error only leaves the old values in place, because they are informational. */
+    /** Refreshes the cache. After a kernel error, the old values are kept, because they are only informational. */
     private void readKernel(Map<String, Integer> indices) {
         refreshedAt = System.nanoTime();
         try {

@@ -132,9 +132,9 @@ public final class Attachments {
 
     /**
      * Replaces the programs of all attached hooks, each atomically. If the new programs use new maps, an old program
-     * cannot find the flows that they create. So the hooks that receive replies must be replaced first. The order is:
-     * target-facing interfaces, client-facing interfaces, and last the egress hooks, which only handle replies that
-     * ingress missed.
+     * cannot find their flows, and so cannot translate the replies. The hooks that receive replies are therefore
+     * replaced first. The order is: target-facing interfaces, client-facing interfaces, and last the egress hooks,
+     * which only handle replies that ingress missed.
      *
      * @param listening the names of the client-facing interfaces
      * @param replaced called after each hook is replaced
@@ -273,7 +273,7 @@ public final class Attachments {
                         }));
     }
 
-    /** With XDP attached, only an MTU change needs a reattach. Without XDP, any change may make XDP possible. */
+    /** A NIC that runs XDP is reattached only if its MTU changes. For other NICs, any change may make XDP possible. */
     private static boolean needsReattach(Nic before, Nic now, Optional<XdpMode> mode) {
         return mode.isPresent() ? before.mtu() != now.mtu() : !before.equals(now);
     }

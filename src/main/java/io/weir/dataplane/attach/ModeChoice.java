@@ -43,7 +43,7 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
-        // Weir itself asks for TC on lo, for local clients, so :xdp-mode need not be the reason.
+        // Weir requests TC on lo by itself to serve local clients, so do not report "set by :xdp-mode".
         if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
             return new Attachment(wanted, "loopback has no native XDP");
         }

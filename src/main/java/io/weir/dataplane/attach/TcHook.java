@@ -99,7 +99,7 @@ public final class TcHook {
             }
         }
         if (kind == Kind.FILTER) {
-            // Create the marker after a replacement too, because earlier versions did not create it.
+            // Record that TC filters are attached. Do so after a replacement too, as earlier versions did not.
             pins.markFilters(true);
         }
     }

@@ -49,7 +49,7 @@ public final class FlowCommands implements AutoCloseable {
         batch.run();
     }
 
-    /** Asks the data path to delete flows. Deleting from Java could race with a packet and count an end twice. */
+    /** Asks the data path to delete flows. If Java raced a packet to delete a flow, its end could be counted twice. */
     public void end(List<Flow> flows) {
         runAll(flows, (flow, command) -> {
             FlowCommandCodec.writeEnds(

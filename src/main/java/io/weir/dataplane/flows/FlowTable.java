@@ -152,7 +152,7 @@ public final class FlowTable {
                 return Optional.empty();
             }
             boolean isOpen = stored.isOpen();
-            // No lambdas here: without the C2 compiler, creating a capturing lambda is a slow call into the JVM.
+            // Avoid lambdas here: with the C2 JIT compiler off, creating a capturing lambda is slow.
             Flow flow = new Flow(
                     stored.client(),
                     stored.vip(),

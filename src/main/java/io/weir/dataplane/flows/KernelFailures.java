@@ -86,7 +86,7 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
         return found;
     }
 
-    /** Whether the flow is an unfinished handshake that counts as failed if it times out. See {@code has_failed()}. */
+    /** Whether the flow is a handshake that counts as failed if it times out, as in the BPF function has_failed(). */
     private static boolean isWaiting(StoredFlow stored) {
         return (stored.state() == FlowState.SYN_SENT || stored.state() == FlowState.SYN_RECEIVED)
                 && ((stored.get(FlowAbi.Flow.ANSWERED) & FlowAbi.ANSWERED_UNPROVEN) == 0

@@ -31,7 +31,7 @@ import java.util.function.LongSupplier;
  * @param clock the BPF clock, in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
-    /** A peer's entry gets a change time this many jiffies in the past, so it does not look like a local change. */
+    /** New entries from peers are backdated by this many jiffies, so that they do not look like local changes. */
     private static final int LONG_AGO = 1 << 24;
 
     @Override

@@ -49,7 +49,7 @@ public final class OwnFlowTable implements OwnFlows {
         this.maps = maps;
         this.codec = new FlowCommandCodec(jiffies, proxies);
         this.counters = counters;
-        // The flow table's id comes from the targets map, which survives a resize. BPF map ids are never reused.
+        // Identify the flow table by the BPF id of the targets map, which is unique and survives a table resize.
         this.table = boot() ^ maps.apply(MapShape.TARGETS).info().id();
     }
 

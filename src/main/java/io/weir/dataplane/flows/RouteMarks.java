@@ -74,7 +74,7 @@ public final class RouteMarks {
         }
     }
 
-    /** Finds a flow in the new table. A newer flow may reuse the ports, so the sequence offset must match too. */
+    /** Finds a flow in the new table. The TCP sequence offset must match too, as a newer flow may reuse the ports. */
     private static Optional<StoredFlow> copyOf(StoredFlow flow, FlowLookup table) {
         return table.find(
                 flow.client(), flow.vip(), Protocol.TCP, copy -> copy.splice().equals(flow.splice()));

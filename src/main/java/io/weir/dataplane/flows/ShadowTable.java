@@ -123,7 +123,7 @@ public final class ShadowTable implements Shadows {
         OptionalInt owner = owners.known(from);
         OptionalInt newOwner = owners.number(to);
         if (owner.isEmpty() || newOwner.isEmpty()) {
-            return; // The flows keep their old owner until this node next synchronizes fully with that owner.
+            return; // A peer has no number, so the flows keep their old owner until its next full sync.
         }
         commands.runAll(flows, (flow, command) -> {
             codec.write(command, FlowCommandAbi.ORDER_TURN, owner.getAsInt(), flow, sources);

@@ -33,8 +33,8 @@ public final class ShadowTargets implements AutoCloseable {
     private final LongSupplier nanos;
 
     /**
-     * The targets that no replicated flow uses. The used targets are not stored instead, because the peers' flows can
-     * name any number of targets.
+     * The configured targets that no replicated flow uses. Storing the used targets instead could take unbounded
+     * memory, because the peers' flows can name any number of targets.
      */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 
@@ -53,7 +53,7 @@ public final class ShadowTargets implements AutoCloseable {
         this.nanos = nanos;
     }
 
-    /** Whether a replicated flow used this target at the last scan. Without a recent scan, assumes that one does. */
+    /** Whether a replicated flow used this target at the last scan. Returns true if there is no recent scan. */
     public synchronized boolean has(int target) {
         if (FlowCommandAbi.ShadowState.ALL.get(maps.apply(MapShape.SHADOW_STATE).get(0)) == 0) {
             return false;

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 public enum DelayInterfaces {
     FRAGMENTS(0),
     TICK(2),
-    /** A pair that stays down. Route lookups use it if the real incoming interface has IP forwarding disabled. */
+    /** A veth pair that stays down. Route lookups use it as the incoming interface if the real one does not forward. */
     ROUTES(4);
 
     /** The entry type under which {@link HostRecord} lists these interfaces. */

@@ -54,8 +54,8 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
             "cpsw");
 
     /**
-     * The tun driver accepts redirected frames even without an XDP program. In contrast, veth needs XDP or GRO on the
-     * other end of the pair. That cannot be queried, so veth is treated as unsupported.
+     * The tun driver accepts redirected frames even without an XDP program. The veth driver accepts them only if the
+     * other end of the pair has XDP or GRO. Weir cannot query the other end, so it never redirects to a veth.
      */
     private static final String TUN = "tun";
 

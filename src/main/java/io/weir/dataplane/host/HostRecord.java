@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * A file that lists what a data path has changed on the host: interfaces, and sysctls with their previous values. Each
  * change is recorded before it is made, so that {@code weir detach} can undo it even after a crash. The file is named
  * after the pin path, and is in {@code /run} because the changes do not survive a reboot. Other data paths read the
- * file, so that a shared setting stays until its last user is detached. Each line has three tab-separated columns:
+ * file, so that only the last data path to detach restores a shared sysctl. Each line has three tab-separated columns:
  * kind, subject and previous value (which may be empty).
  */
 public final class HostRecord {
@@ -178,7 +178,7 @@ public final class HostRecord {
         return find(kind, subject).isPresent();
     }
 
-    /** Records changes. Call this before making them. An existing entry is kept, because it has the original value. */
+    /** Records changes before the caller makes them. An existing entry is kept, because it has the original value. */
     public void add(List<Entry> changes) {
         int before = entries.size();
         for (Entry change : changes) {

@@ -35,7 +35,7 @@ public record KernelRequirements(KernelVersion version, String architecture) {
                 : refusedProgram(refused));
     }
 
-    /** Blames the kernel for refusing a program, unless this process lacks a capability such as CAP_PERFMON. */
+    /** Explains that the kernel refuses a program. Empty if this process lacks a capability, such as CAP_PERFMON. */
     private Optional<String> refusedProgram(KernelException refused) {
         return refused.program()
                 .filter(_ -> PermissionAdvice.hasCapabilities())

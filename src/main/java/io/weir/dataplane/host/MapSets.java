@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 
 /**
  * The sets of pinned BPF maps, one directory per set. A directory's name is the hash of the map layouts (the ABI) and
- * the set's state. From these names, a new process finishes an interrupted migration, as the right column shows:
+ * the set's state. The right column shows how a new process recovers from an interrupted migration:
  *
  * <pre>
  * HASH_making  not complete: no attached program uses it                  → removed

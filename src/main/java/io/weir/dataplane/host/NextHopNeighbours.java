@@ -26,7 +26,7 @@ public final class NextHopNeighbours {
     /** Marks Weir's entries, as {@code proto 119} in {@code ip neighbour}. No routing daemon uses this number. */
     static final int PROTOCOL = 119;
 
-    /** The age at which a neighbour is probed. With a scan every 15 s, a new MAC address is noticed within 30 s. */
+    /** Entries of this age are probed. They are checked every 15 s, so a new MAC address is noticed within 30 s. */
     private static final int MAX_AGE_SECONDS = 12;
 
     private static final Logger LOG = LoggerFactory.getLogger(NextHopNeighbours.class);
@@ -34,7 +34,7 @@ public final class NextHopNeighbours {
     private final HostRecord record;
     private final Set<NextHop> refused = new HashSet<>();
 
-    /** The next hops that the last call of {@link #keep} kept resolved. The first call adopts Weir's old entries. */
+    /** The next hops that the last call of {@link #keep} chose to keep resolved. */
     private Set<NextHop> kept = Set.of();
 
     private boolean isFirst = true;
@@ -43,7 +43,10 @@ public final class NextHopNeighbours {
         this.record = new HostRecord(pinPath);
     }
 
-    /** Keeps exactly these next hops resolved, and repairs neighbour entries that other programs have changed. */
+    /**
+     * Keeps exactly these next hops resolved, and repairs neighbour entries that other programs have changed. The first
+     * call also releases an earlier process's unneeded entries, unless this host has another data path.
+     */
     public void keep(Set<NextHop> wanted) {
         try (Neighbours table = new Neighbours()) {
             Map<NextHop, Entry> present = byHop(table);
@@ -66,7 +69,7 @@ public final class NextHopNeighbours {
         }
     }
 
-    /** Releases all of Weir's neighbour entries, and returns the count. A running node recreates those it needs. */
+    /** Releases all of Weir's neighbour entries, and returns their number. A running node recreates what it needs. */
     public static int releaseAll() {
         try (Neighbours table = new Neighbours()) {
             int released = 0;

@@ -25,7 +25,7 @@ public final class PinDirectory {
 
     private static final String LINKS = "links";
 
-    /** Marks that TC filters are attached. The name has the form of a pinned link's name, but matches no real link. */
+    /** The marker that shows that TC filters are attached. It is named like a pinned link, but is not a link. */
     private static final String FILTERS = "tc-filters@clsact";
 
     private final Path root;

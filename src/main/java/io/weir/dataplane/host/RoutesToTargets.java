@@ -42,7 +42,7 @@ public final class RoutesToTargets implements AutoCloseable {
         return table.sourceTo(address.bytes(), zone).map(source -> route(source, address));
     }
 
-    /** Like {@link #to}, but also for a target on this host, which needs a source address for cross-family clients. */
+    /** Like {@link #to}, but includes targets on this host, which need a source address for IPv4/IPv6 translation. */
     public Optional<Route> toLocalOrRemote(Endpoint target) {
         return to(target)
                 .or(() -> table.sourceToOwn(target.address().bytes()).map(source -> route(source, target.address())));

@@ -77,9 +77,9 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether keepalived created this device as a macvlan. {@code route_localnet} is safe only if all of a device's
-     * packets pass the data path, which drops spoofed ones. That holds for keepalived's macvlans, which are in private
-     * mode. A bridge also receives packets from its other ports, and other macvlans receive them from their siblings.
+     * Whether this is a macvlan that keepalived created. Only these stacked devices may have {@code route_localnet}:
+     * they are in private mode, so all their packets pass the data path, which drops spoofed packets. A bridge also
+     * receives packets from its other ports, and other macvlans receive packets from their siblings.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);

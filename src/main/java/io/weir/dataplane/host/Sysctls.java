@@ -130,8 +130,8 @@ public final class Sysctls {
     }
 
     /**
-     * Creates an interface with forwarding enabled. Enabling IPv6 forwarding on an existing interface makes the kernel
-     * drop all default routes learned from router advertisements. So it is inherited from {@code conf/default} instead.
+     * Creates an interface that inherits IPv6 forwarding from {@code conf/default}, and enables IPv4 forwarding.
+     * Enabling IPv6 forwarding afterwards would make the kernel drop all default routes from router advertisements.
      */
     static void createForwarding(String interfaceName, Runnable create) {
         HostRecord.withHostLock(() -> {

@@ -73,7 +73,7 @@ public final class BpfObjects implements AutoCloseable {
     private static final Set<Integer> TEMPORARY_ERRORS = Set.of(Errno.EAGAIN, Errno.ENOMEM, Errno.EBUSY);
     private static final long FIRST_PAUSE_NANOS = 1_000_000L;
 
-    /** How often to try to arm the expiry timer. The pause doubles each time, so all attempts take two seconds. */
+    /** The number of attempts to arm the expiry timer. The pause between them doubles, and totals two seconds. */
     static final int TIMER_ATTEMPTS = 12;
 
     private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();
@@ -195,8 +195,8 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Starts the BPF timer that removes expired flows. Call this after every load. Until then, a timer that is already
-     * running keeps calling the previously loaded program.
+     * Starts the BPF timer that removes expired flows. Call this whenever the programs have been loaded, even if the
+     * timer is already running. Otherwise the timer keeps calling the old program.
      *
      * @throws KernelException if the timer cannot be started
      */
@@ -290,8 +290,8 @@ public final class BpfObjects implements AutoCloseable {
     }
 
     /**
-     * Loads a BPF program on a separate thread. The kernel's verifier runs on the thread that loads a program, so separate
-     * threads let several programs be verified in parallel.
+     * Loads a BPF program on its own thread. The kernel's verifier runs on the loading thread, so separate threads let
+     * several programs be verified in parallel.
      */
     private static final class Verification implements AutoCloseable {
 

@@ -35,7 +35,7 @@ public final class ConfigTables implements AutoCloseable {
     private final LoadTable loads;
     private final Jiffies jiffies;
 
-    /** Whether a listener has changed since the last {@link #tidy}, which may have left map entries unused. */
+    /** Whether map entries may have become unused, because a listener has changed since the last {@link #tidy}. */
     private boolean mayHaveUnused;
 
     /**

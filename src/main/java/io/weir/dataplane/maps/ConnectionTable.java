@@ -25,7 +25,7 @@ final class ConnectionTable {
     private final Supplier<Set<Integer>> proxies;
     private final Supplier<Set<Integer>> targets;
 
-    /** The removals since the last cleanup. Starts at 1, because an earlier process may have left stale counts. */
+    /** The number of removals since the last cleanup. Starts at 1 to clean up after an earlier process. */
     private int gone = 1;
 
     /**

@@ -232,7 +232,7 @@ public final class Counters implements DataPathCounts {
         return counts;
     }
 
-    /** Adds up the traffic from two maps. {@code count_traffic()} in the BPF code explains why there are two. */
+    /** Adds up the traffic in the per-target counters and in the map {@code connections}; see count_traffic(). */
     @Override
     public Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
         Map<Place, Traffic> traffic = new HashMap<>();
@@ -357,7 +357,7 @@ public final class Counters implements DataPathCounts {
         return sum(map, map.get(0));
     }
 
-    /** Returns the BPF clock at the last run of the expiry timer, at most 50 ms ago. */
+    /** Returns the jiffies that the expiry timer recorded at its last run, which was at most 50 ms ago. */
     public static long jiffies(BpfMap expiry) {
         return NodeAbi.Expiry.JIFFIES.get(expiry.get(0));
     }

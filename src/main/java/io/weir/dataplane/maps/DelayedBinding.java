@@ -25,8 +25,8 @@ public final class DelayedBinding {
      * because clients may hold cookies that were made with it.
      *
      * <p>If the kernel refuses the program, packets that need SNI routing are dropped, so that no client reaches the
-     * wrong targets. The SNI program of the previous Weir version is no fallback. It shares scratch memory with the new
-     * main program, and the layout of that memory may have changed.
+     * wrong targets. The previous Weir version's SNI program cannot be kept instead, because it would share scratch
+     * memory with the new main program, whose memory layout may differ.
      *
      * @return the reason if the kernel refuses the program
      * @throws io.weir.linux.KernelException if loading fails for another reason

@@ -14,13 +14,16 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
 
-/** Adds up each proxy's handshakes with targets. {@code count_handshake()} in the BPF code counts them in two maps. */
+/**
+ * Adds up each proxy's handshakes with targets. A target's counters have slots for a few proxies. The data path counts
+ * the handshakes of further proxies in the hash map {@code connections}.
+ */
 final class HandshakeCounters {
 
     private final Map<Integer, Map<Integer, Tally>> byTarget = new HashMap<>();
     private boolean hasFullSlots;
 
-    /** Adds the slots of one CPU's {@code struct target_counters}. */
+    /** Adds the handshakes from the per-proxy slots of one CPU's {@code struct target_counters}. */
     void addSlots(int target, MemorySegment counters) {
         int slots = TargetCounters.PROXIES.count();
         for (int slot = 0; slot < slots; slot++) {
@@ -33,8 +36,8 @@ final class HandshakeCounters {
     }
 
     /**
-     * Adds the handshakes of proxies that have no slot. Call this after {@link #addSlots}, because it reads the large
-     * hash map only if all slots of some target are in use.
+     * Adds the handshakes of proxies that got no slot in a target's counters. Call {@link #addSlots} first, because
+     * this method reads the large hash map only if {@code addSlots} found a target with all slots in use.
      */
     void addProxiesWithoutSlot(Function<String, BpfMap> maps) {
         if (!hasFullSlots) {

@@ -115,7 +115,7 @@ public final class HostTables {
 
     /**
      * Writes the host's MAC addresses to {@code local_macs}, and to a small cache that is indexed by interface. If two
-     * interfaces map to the same cache slot, one that runs Weir's XDP program gets the slot.
+     * interfaces compete for a cache slot, an interface that runs Weir's XDP program is preferred.
      */
     private void writeLocalMacs(HostLinks host, Set<String> ours) {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
@@ -140,8 +140,8 @@ public final class HostTables {
 
     public synchronized void writeAddresses() {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
-        // The kernel sends a long list in parts, and skips an address if an earlier one is removed between two parts.
-        // So read the list twice, or a listener would refuse connections to the skipped address.
+        // The kernel sends a long address list in parts, and can skip an address if another is removed meanwhile.
+        // Listeners would refuse connections to the skipped address, so read the list twice.
         List<byte[]> listed = new ArrayList<>(OwnAddresses.all());
         listed.addAll(OwnAddresses.all());
         for (byte[] address : listed) {

@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** The targets' connection counts and limits. The map is mmapped, so a limit can be set without touching the count. */
+/** The targets' connection counts and limits. It is memory-mapped, so setting a limit does not overwrite a count. */
 public final class LoadTable implements TargetLoads, AutoCloseable {
     private final MappedArray loads;
     private Set<Integer> limited = Set.of();

@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 
 /**
  * The map {@code members}, which lists the targets of each Maglev table. See {@code bpf/select/members.h}. A list holds
- * the number of active targets, the number of draining targets, and then those targets in the same order. Draining
+ * the number of active targets, the number of draining targets, the active targets, and the draining targets. Draining
  * targets are listed because they keep their UDP flows. If there is room, the weights of the active targets follow.
  */
 final class MemberLists implements AutoCloseable {
@@ -71,7 +71,7 @@ final class MemberLists implements AutoCloseable {
         return weights.array();
     }
 
-    /** Returns the draining targets of a Maglev table. They are in its list of targets, but have no slots. */
+    /** Returns the draining targets of a Maglev table: those that are listed as members but have no slots. */
     List<Integer> staying(Image.Slice slice) {
         if (slice.size() < LEAST || read(first(slice)) == UNLISTED) {
             return List.of();

@@ -12,7 +12,7 @@ import java.util.Set;
 /** The map {@code retiring_links}: interfaces whose listeners were removed, but which still have connections. */
 record RetiringTable(BpfMap map) {
 
-    /** The proxy number of a marker entry that each listed interface has. The data path looks up only the markers. */
+    /** Each interface has one extra entry with this proxy number. The data path looks up only that entry. */
     private static final int NO_PROXY = 0;
 
     private record Key(int interfaceIndex, int proxy) {

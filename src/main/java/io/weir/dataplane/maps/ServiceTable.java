@@ -141,7 +141,6 @@ final class ServiceTable {
                         ProxyTable.read(Service.OPTIONS.slice(value, 0))));
     }
 
-    /** Returns the numbers of the proxies that have a listener. */
     Set<Integer> proxies() {
         return services().values().stream().map(Image.Service::proxy).collect(Collectors.toUnmodifiableSet());
     }

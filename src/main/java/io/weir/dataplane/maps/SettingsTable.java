@@ -42,8 +42,8 @@ public final class SettingsTable implements AutoCloseable {
     /**
      * Writes the settings that the data path needs before its first packet.
      *
-     * @param buckets the flow table's actual number of buckets. If {@code sizes} asks for another number, the table has
-     *     a different capacity, so its stored connection limits are kept
+     * @param buckets the flow table's actual number of buckets. If it differs from {@code sizes}, the limits in
+     *     {@code sizes} do not suit this table, so the stored connection limits are kept
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(NodeAbi.Settings.HZ, jiffies.hz());
@@ -69,8 +69,8 @@ public final class SettingsTable implements AutoCloseable {
     }
 
     /**
-     * Sets the high watermark. When the table has this many flows, new UDP flows are no longer confirmed. From two
-     * thirds of this count, the data path removes flows as soon as their idle timeout has passed.
+     * Sets the flow count at which new UDP flows stay half open, so that they can be evicted. Once the table has two
+     * thirds of this count, the data path removes idle flows as soon as they time out.
      */
     public void writeHighWatermark(int flows) {
         write(NodeAbi.Settings.HIGH_WATERMARK, flows);
@@ -233,7 +233,7 @@ public final class SettingsTable implements AutoCloseable {
         return read(NodeAbi.Settings.PORT_SETS) != 0;
     }
 
-    /** Sets the source ports for NAT: {@code count} ports from {@code first}. Port 65535 is followed by 1024. */
+    /** Sets the source ports for NAT: {@code count} ports from {@code first}, wrapping from 65535 to 1024. */
     public void writeSourcePorts(int first, int count) {
         write(NodeAbi.Settings.PORTS_FIRST, first);
         write(NodeAbi.Settings.PORTS_COUNT, count);
@@ -254,7 +254,7 @@ public final class SettingsTable implements AutoCloseable {
         write(NodeAbi.Settings.ROUTE_INTERFACE, interfaceIndex);
     }
 
-    /** Adds an address to the {@link VipFilter}. It stays there, because flows can outlive their listener. */
+    /** Adds an address to the {@link VipFilter}. Addresses are never removed, as flows can outlive their listener. */
     void addToVipFilter(Optional<IpAddress> address) {
         // The lock must cover all instances: the replication thread updates the filter with its own SettingsTable.
         synchronized (SettingsTable.class) {

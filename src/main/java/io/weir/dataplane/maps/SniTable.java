@@ -48,14 +48,14 @@ final class SniTable {
     }
 
     /**
-     * Records that a listener was removed. Its proxy's counters are deleted at the next change of an SNI route. A
-     * configuration change removes all listeners before their routes, so one cleanup covers all of them.
+     * Records that a listener was removed. The next change of an SNI route deletes its proxy's counters. One such
+     * cleanup per configuration change is enough, because all listeners are removed before any route.
      */
     void noteListenerGone() {
         mayHaveOrphans = true;
     }
 
-    /** Deletes the counters of removed proxies. After a restart, a new proxy with the same number would get them. */
+    /** Deletes the counters of removed proxies, or a proxy that reuses a number after a restart would inherit them. */
     void forgetOrphans() {
         if (!mayHaveOrphans) {
             return;

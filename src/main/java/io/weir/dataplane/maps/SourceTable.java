@@ -57,7 +57,7 @@ public final class SourceTable {
         this(maps, () -> IntStream.range(0, FlowAbi.SOURCE_VIP).boxed().collect(Collectors.toSet()));
     }
 
-    /** Returns a caching number-to-address lookup. Not thread-safe. Numbers are reused, so discard it after a scan. */
+    /** Returns a caching lookup of addresses by number. Not thread-safe. Use it for one scan, as numbers are reused. */
     public static IntFunction<IpAddress> reader(Function<String, BpfMap> maps) {
         Map<Integer, IpAddress> known = new HashMap<>();
         Function<Integer, IpAddress> read = number ->

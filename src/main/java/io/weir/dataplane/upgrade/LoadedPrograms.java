@@ -46,7 +46,7 @@ public record LoadedPrograms(BpfObjects objects, Attachments attachments, Jiffie
         pins.sets().tidy();
         Sizes sizes = Sizes.of(settings);
         if (pins.sets().isInterrupted()) {
-            // Finish an interrupted migration to new maps at the existing sizes. A second load resizes the maps.
+            // First finish the interrupted migration without resizing. If needed, a second load resizes the maps.
             LoadedPrograms finished = load(pins, settings, Set.of(), record, how);
             if (finished.objects().maps().entrySet().stream()
                     .noneMatch(map -> hasOtherSize(map.getKey(), map.getValue(), sizes))) {

@@ -23,8 +23,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Copies BPF maps of another size or version to new maps while traffic continues. Flows are not written directly: the
- * new BPF programs insert and count them on command.
+ * Copies BPF maps of another size or version to new maps while traffic continues. Java does not write the flows
+ * directly. It sends commands to the new BPF programs, which insert and count the flows.
  *
  * <p>A first pass copies everything. Then the new programs replace the old ones (the "switch"). A second pass copies
  * the flows that were established in between. It selects them by age, so that it does not revive flows that have ended.
@@ -143,7 +143,7 @@ final class Migration {
         copies.forEach((name, copy) -> lost += COUNTS.contains(name) ? 0 : copy.copyAll());
     }
 
-    /** Inserts the flows that are missing from the new table, or that are in an older state there. */
+    /** Copies each flow that the new table lacks, or holds with an outdated state. */
     void copyFlows() {
         adopt(flow -> !isForgotten(flow));
     }

@@ -25,7 +25,7 @@ import java.util.function.Consumer;
  */
 final class PairedFlows implements EarlierFlows {
 
-    /** An established flow counts as busy this long after a client packet. Its reply entry is then not read. */
+    /** If an established flow had a client packet this recently, the lookup of its reply entry is skipped. */
     private static final long BUSY_SECONDS = 10;
 
     private final Map<String, BpfMap> maps;
@@ -136,7 +136,7 @@ final class PairedFlows implements EarlierFlows {
                     0,
                     (int) number(entry, "proxy"),
                     values.field("target").getInt(entry),
-                    replied ? number(value, "proxy") : 0, // a reply entry stores the low bytes of the ACK in "proxy"
+                    replied ? number(value, "proxy") : 0, // reply entries reuse "proxy" for the ACK number's low bytes
                     0,
                     (int) (answered - seen) > 0 ? answered : seen,
                     values.field("created").get(entry),

@@ -53,7 +53,7 @@ import java.util.stream.Stream;
  */
 public final class Takeover implements AutoCloseable {
 
-    /** The second copy also takes flows created this long before the first copy began, because the clock lags. */
+    /** The second pass also copies flows created this long before the first pass began, as the BPF clock lags. */
     private static final int OVERLAP_SECONDS = 2;
 
     private static final long EVICTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -181,8 +181,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Copies all content of the newest source set of maps into the new maps. From an older source set, copies a flow
-     * only if the new flow table lacks the flow or has an outdated state of it.
+     * Copies everything from the newest set of old maps into the new maps. From the other old sets, copies only the
+     * flows that the new flow table lacks or holds with an outdated state.
      */
     private void copy(List<MapSets.Opened> sources, boolean isNew, Jiffies jiffies) {
         List<MapSets.Opened> olderSets = new ArrayList<>(sources);
@@ -230,7 +230,7 @@ public final class Takeover implements AutoCloseable {
         }
     }
 
-    /** Returns the tick rate of the BPF clock. Starts the expiry timer if needed: only that timer reports ticks. */
+    /** Returns the tick rate of jiffies. Starts the expiry timer if needed, because the timer reports the jiffies. */
     private Jiffies clock(Map<String, BpfMap> own, Set<String> adopted) {
         if (adopted.contains(MapShape.EXPIRY)) {
             try (SettingsTable table =
@@ -276,8 +276,7 @@ public final class Takeover implements AutoCloseable {
 
     /**
      * Reduces the number of flows before a migration to a smaller table, by making the expiry timer treat the table as
-     * full. The timer then frees the records that it otherwise keeps: those of deleted flows and of timed-out idle
-     * flows.
+     * full. The timer then frees the records of deleted flows and of timed-out idle flows, which it normally keeps.
      *
      * <p>Waits until at most {@code room} flows are left, the whole table was scanned, or 20 seconds have passed.
      */
@@ -298,9 +297,9 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Estimates the kernel memory of the maps. A hash map needs 48 bytes per element besides key and value, and 16 bytes
-     * per bucket. A map that is not preallocated grows as it fills: each element needs 8 more bytes, and is rounded up to a
-     * size class of the kernel's allocator.
+     * Estimates the kernel memory of the maps. A hash map needs 48 bytes per element besides key and value, and 16
+     * bytes per bucket. A map that is not preallocated grows as it fills. Each of its elements needs 8 more bytes, and
+     * is rounded up to a size class of the kernel's allocator.
      *
      * @param now the bytes allocated immediately
      * @param full the bytes allocated when every map is full

@@ -103,8 +103,8 @@ public record CheckResults(
     }
 
     /**
-     * Whether this node may leave a target's health checks to its peers. That requires that this node considers the
-     * target healthy, and that no peer reports a failed check.
+     * Whether this node may leave a target's health checks to its peers. It may if it considers the target healthy and
+     * no peer reports a failed check.
      */
     public boolean isUndisputed(ProxyTarget target) {
         Report report = reports.get(target);

@@ -65,7 +65,7 @@ public final class Decisions {
         return decisions;
     }
 
-    /** Returns the health overrides that the operator has changed. An empty value means that one was removed. */
+    /** Returns the health overrides that the operator has changed. An empty value stands for a removed override. */
     public static Map<ProxyTarget, Optional<Boolean>> forced(Conditions before, State after) {
         Map<ProxyTarget, Boolean> now = after.conditions().forced();
         Map<ProxyTarget, Optional<Boolean>> changes = new TreeMap<>();

@@ -167,7 +167,7 @@ public sealed interface Event {
         }
     }
 
-    /** State received from a peer or restored after a restart. Changes that it causes are not sent to peers. */
+    /** State received from a peer or restored after a restart. The resulting changes are not sent to peers. */
     sealed interface ExternalFact extends Fact permits Restored, ClusterUpdate {}
 
     /**

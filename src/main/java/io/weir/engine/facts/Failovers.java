@@ -74,8 +74,8 @@ public final class Failovers {
 
     /**
      * Classifies the targets of a group. A target goes into {@code needed} if it must serve traffic, and into
-     * {@code replaced} if a backup serves in its place. A target can be in several groups of a proxy, but one drain
-     * covers them all. The target therefore stays drained as long as any of its groups has replaced it.
+     * {@code replaced} if a backup serves in its place. A drain applies to all groups of a proxy. So a target that is
+     * in several groups stays drained as long as a backup replaces it in any of them.
      */
     private void sort(
             String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {

@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Merges this node's health check results with its peers' reports. {@link CheckResults} says which one wins. */
+/** Merges this node's health check results with its peers' reports. See {@link CheckResults} for precedence. */
 final class HealthFold {
 
     private static final HealthStatus UNCHECKED = new HealthStatus(Status.UNKNOWN, "", 0);
@@ -31,7 +31,7 @@ final class HealthFold {
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            // Empty means "no longer checked". Keep an UNKNOWN result: the target may have been added again since.
+            // Empty means that checks have stopped. But keep UNKNOWN, which can mean that the target was added again.
             if (change.isEmpty() && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
@@ -141,8 +141,8 @@ final class HealthFold {
     }
 
     /**
-     * Whether the target is known to be down. A peer's unverified failure report does not count. Otherwise the target
-     * would go through slow start when this node's own check passes, although this node never saw it fail.
+     * Whether the target is known to be down. A peer's unverified failure report does not count. If it did, this node's
+     * next passing check would trigger slow start for a target that never failed here.
      */
     private static boolean isDown(Optional<HealthStatus> health, UnhealthyOrigin doubt) {
         return doubt == UnhealthyOrigin.NONE

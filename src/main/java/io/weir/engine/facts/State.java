@@ -53,7 +53,7 @@ public record State(
         Conditions conditions = restored.conditions();
         Map<ProxyTarget, PeerFacts.Elsewhere> drains = new HashMap<>();
         restored.drains().forEach((target, fact) -> {
-            if (conditions.isDrained(target)) { // a saved drain may never have been applied; skip those
+            if (conditions.isDrained(target)) { // skip a drain that was saved but never applied
                 drains.put(target, new PeerFacts.Elsewhere(fact, Map.of()));
             }
         });
@@ -67,7 +67,7 @@ public record State(
                 new CheckResults(conditions.health(), Set.of(), Map.of()));
     }
 
-    /** Returns the target state to send to peers. Omits check failures that are local faults, such as no route. */
+    /** Returns the target state to send to peers. Omits check failures caused by this host, such as a missing route. */
     public Conditions shareableConditions() {
         Map<ProxyTarget, HealthStatus> health = new HashMap<>(conditions.health());
         health.keySet().removeAll(checks.localFaults());

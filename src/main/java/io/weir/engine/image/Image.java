@@ -153,7 +153,7 @@ public record Image(
      * @param guarded the interfaces that drop packets addressed directly to a target instead of to a listener
      * @param maxConnections the connection limits of targets, by index
      * @param retiring the interfaces that have no listener left, but stay attached until their connections end. Each
-     *     maps to the numbers of the still existing proxies that used to listen there
+     *     value has the numbers of the proxies that used to listen there and still exist
      */
     public record Parameters(
             Settings.Timeouts timeouts,

@@ -38,7 +38,7 @@ public final class ImageDiff {
     private final Image image;
     private final List<Write> writes = new ArrayList<>();
 
-    /** Caches each key's text, which a sort of ten thousand routes would otherwise rebuild for every comparison. */
+    /** Caches each key's text. Sorting ten thousand routes would otherwise rebuild it for every comparison. */
     private final Map<Object, String> texts = new IdentityHashMap<>();
 
     private final Comparator<Object> byText = Comparator.comparing(key -> texts.computeIfAbsent(key, Object::toString));
@@ -67,7 +67,7 @@ public final class ImageDiff {
                 Write.PutSlots::new);
         puts(installed.groups(), image.groups(), GROUPS, Write.PutGroup::new);
         Set<Integer> next = groupsOfNewUsers();
-        // Remove a group's obsolete IPv4 or IPv6 Maglev table now if a new listener or route could otherwise use it.
+        // Unlink a group's obsolete IPv4 or IPv6 Maglev table before a new listener or route starts to use the group.
         removes(installed.groups(), image.groups(), GROUPS, ImageDiff::emptied, key -> next.contains(key.group()));
         // Only add bits to the port map here. Obsolete bits are cleared later, in removals().
         new TreeMap<>(SharedMap.without(image.ports(), installed.ports())).forEach((port, bits) -> {

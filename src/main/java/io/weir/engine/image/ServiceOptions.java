@@ -45,7 +45,7 @@ public record ServiceOptions(
      */
     private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(3);
 
-    /** The ClientHello timeout if silent clients are rejected. It is long because browsers open connections early. */
+    /** The ClientHello timeout if silent clients are rejected. It is long, as browsers connect before they need to. */
     private static final Duration HELLO_TIMEOUT_BEFORE_REJECT = Duration.ofSeconds(30);
 
     /** Mirrors {@code enum service_flag} in bit order. Add new flags at the end, as pinned maps outlive upgrades. */

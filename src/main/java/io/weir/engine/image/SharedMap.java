@@ -42,7 +42,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         return edit.done();
     }
 
-    /** Returns a superset of the entries of {@code map} that differ in {@code other}. Skips the parts they share. */
+    /** Returns the entries of {@code map} that may differ in {@code other}, by skipping the pieces that both share. */
     public static <K, V> Map<K, V> without(Map<K, V> map, Map<K, V> other) {
         if (map == other) {
             return Map.of();

@@ -151,7 +151,7 @@ public final class Engine implements AutoCloseable {
         int taken = reconciliation.turn(mailbox, now);
         lastTurn = now;
         if (publisher.latest().generation() != generation) {
-            publisher.wake(); // last, so that threads waiting for a command run before threads waiting for a snapshot
+            publisher.wake(); // wake snapshot waiters last, so that callers waiting for a command run first
         }
         return taken;
     }

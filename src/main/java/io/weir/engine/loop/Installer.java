@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /** A failed attach of {@code wanted}, or a failed detach if empty. The backoff delays only identical retries. */
+    /** A failed attach, or a failed detach if {@code wanted} is empty. A different request ignores the backoff. */
     private record HookFailure(Optional<Hook> wanted, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;

@@ -26,7 +26,7 @@ final class PeerUpdates {
         this.outbox = outbox;
     }
 
-    /** Starts collecting changes. {@code conditions} is the baseline; changes from it count as made by this node. */
+    /** Starts collecting changes. Any later difference from {@code conditions} counts as a change by this node. */
     void begin(Conditions conditions) {
         checked.clear();
         failedChecks.clear();
@@ -45,8 +45,8 @@ final class PeerUpdates {
     }
 
     /**
-     * Sends the collected changes and starts collecting again. A circuit breaker that failed health checks have opened
-     * is not reported. Peers get the failed check instead, which they can verify with their own checks.
+     * Sends the collected changes and starts collecting again. If failed health checks opened a circuit breaker, peers
+     * are sent the failed check instead of the open circuit, because they can verify a check themselves.
      */
     void send(State after) {
         List<Decision> decisions = new ArrayList<>(checked);

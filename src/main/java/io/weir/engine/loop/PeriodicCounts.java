@@ -64,7 +64,7 @@ final class PeriodicCounts {
         if (wantsCircuits(state, desired)) {
             next = Math.min(next, circuitsAt);
         } else {
-            previous = Map.of(); // errors from before a circuit breaker was enabled must not open it
+            previous = Map.of(); // so that a circuit breaker that is enabled later ignores earlier errors
         }
         if (wantsDrains(state)) {
             next = Math.min(next, drainsAt);
@@ -155,8 +155,8 @@ final class PeriodicCounts {
 
     /**
      * Counts the connections that carry an obsolete proxy id, by target index. A proxy gets a new id when its listener
-     * changes, and the old id is forgotten. The proxy of these connections is therefore unknown. A drain of their
-     * target waits for them, whichever proxy the drain applies to.
+     * changes, and the old id is forgotten. These connections therefore cannot be attributed to a proxy, so every drain
+     * of their target waits for them.
      */
     private Map<Integer, Long> countsOfFormerProxies(Numbers numbers) {
         return activeFlows.flowsOfOtherProxies(Set.copyOf(numbers.proxies().values()));
@@ -190,7 +190,7 @@ final class PeriodicCounts {
         return new Event.Counted(totals, samples, remaining);
     }
 
-    /** Returns the increase of counters. It is zero if they were reset because the target's index was reused. */
+    /** Returns how much the counters have grown, or zero if they were reset for a new target with the same index. */
     private static Sample increase(Tally before, Tally after) {
         if (after.syns() < before.syns() || after.handshakes() < before.handshakes()) {
             return Sample.NONE;

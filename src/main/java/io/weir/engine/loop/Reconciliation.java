@@ -107,7 +107,7 @@ final class Reconciliation {
         }
     }
 
-    /** Applies observed events. Updates from peers go first, so that only the changes after them are sent to peers. */
+    /** Applies observations. Updates from peers are applied first, so that their effects are not sent back to peers. */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
         for (Fact fact : facts) {
@@ -168,7 +168,7 @@ final class Reconciliation {
         boolean retires = retirementChecks.isDue(now)
                 && plan.filter(last -> !last.retirements().since().isEmpty()).isPresent();
         if (isReady() && (factsChanged || due || retires || !commands.isEmpty() || !idle.isEmpty())) {
-            Set<Integer> first = idle; // the idle set is used only once, as the first batch may make it outdated
+            Set<Integer> first = idle; // only the first batch may free idle targets, as it may put them back in use
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, first, now);
                 first = Set.of();
@@ -293,9 +293,9 @@ final class Reconciliation {
     }
 
     /**
-     * Selects the attach errors that make a command fail. Errors are ignored on an interface that Weir chose only
-     * because replies from targets arrive there. If Weir is not attached to such an interface, it still translates the
-     * replies on the interface where they leave the host.
+     * Selects the attach errors that make a command fail. An error is ignored if Weir chose the interface only because
+     * replies from targets arrive there. Such an attachment is optional: without it, Weir translates the replies on the
+     * interface where they leave the host.
      */
     private List<String> commandErrors(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

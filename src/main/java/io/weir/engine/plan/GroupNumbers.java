@@ -18,10 +18,10 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number. If a group
- * changes in the same way for all of its listeners and routes, it keeps its number, so one map write updates them all.
- * If it changes for only some of them, the changed group gets a new number. Reusing the number would briefly send the
- * clients of the remaining listeners and routes to the wrong targets.
+ * Assigns the numbers by which listeners and routes refer to target groups. Equal groups share a number. If all users
+ * of a group (listeners and routes) change to the same new targets, the number is kept, so one map write updates them
+ * all. If only some users change, they get a new number. Keeping the number would briefly send the other users' clients
+ * to the wrong targets.
  */
 final class GroupNumbers {
 
@@ -89,7 +89,7 @@ final class GroupNumbers {
         return number;
     }
 
-    /** Records that a listener or route moves from group {@code number} to {@code to}, or is deleted (empty). */
+    /** Records that a listener or route switches from group {@code number} to {@code to}; empty means it is deleted. */
     void switches(int number, Optional<GroupKind> to) {
         if (uses.of(number) == 0) {
             switches.computeIfAbsent(number, key -> new HashSet<>()).add(to);

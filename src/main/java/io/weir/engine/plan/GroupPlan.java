@@ -122,8 +122,8 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
     }
 
     /**
-     * Returns the family of the targets that serve a family of clients. Health does not matter, so that a client's
-     * packets are translated either always or never.
+     * Returns the address family of the targets that serve clients of the given family. Target health is ignored, so
+     * that a client's packets are either always or never translated between IPv4 and IPv6.
      */
     private static Family servingFamily(List<PlannedTarget> targets, Family clients, WeightInputs weighing) {
         if (!weighing.crossesFamilies()) {
@@ -137,8 +137,8 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
     }
 
     /**
-     * Whether a drained target keeps its UDP flows and persistence entries. FTP needs the entries even after the drain:
-     * data connections drain early, but an open control connection still starts new ones to the same server.
+     * Whether a drained target keeps its UDP flows and persistence entries. The entries outlast the drain because of
+     * FTP: an open control connection can still start data connections, which must reach the same server.
      */
     private static boolean keepsClients(Place place, WeightInputs weighing) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();

@@ -72,8 +72,8 @@ public final class Hooks {
 
     /**
      * Returns the interfaces on which replies from targets arrive. Loopback is normally left out, because replies from
-     * local targets are translated as they leave the host. But replies to a source NAT address arrive on loopback. A
-     * local target sees such an address if the client has the other family, or if this node takes over a peer's flow.
+     * local targets are translated as they leave the host. But loopback is needed if a local target replies to a source
+     * NAT address. That happens with IPv4/IPv6 translation, and after this node takes over a peer's source NAT flow.
      */
     private static Collection<String> replyInterfaces(Desired desired, ReplyPaths replies) {
         Set<String> names = new HashSet<>(replies.targets().keySet());
@@ -81,7 +81,7 @@ public final class Hooks {
         if (desired.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // A peer has no flows to a loopback address, so only cross-family clients make such a target need loopback.
+        // Peers have no flows to a loopback address, so a target on one needs lo only for IPv4/IPv6 translation.
         if (names.remove(ReplyPaths.LOOPBACK_ADDRESS)
                 && desired.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
@@ -99,7 +99,7 @@ public final class Hooks {
         purposes.computeIfAbsent(name, key -> EnumSet.noneOf(Purpose.class)).add(purpose);
     }
 
-    /** Returns the attachment of an interface that was renamed from {@code name}. It stays until reconfiguration. */
+    /** Returns the attachment of an interface formerly called {@code name}, which is kept until reconfiguration. */
     private static Optional<Hook> renamed(State state, Image installed, String name) {
         return Optional.ofNullable(installed.hooks().get(name))
                 .filter(hook -> state.links().stream()
@@ -112,7 +112,7 @@ public final class Hooks {
                 || state.desired().orElseThrow().settings().replyInterfaces().isPresent();
     }
 
-    /** Keeps the previous run's attachments. Used after a restart, until the interfaces that get replies are known. */
+    /** Keeps the previous process's attachments, until it is known on which interfaces the targets' replies arrive. */
     private static void keepInstalled(State state, Image installed, Map<String, Hook> hooks) {
         installed.hooks().forEach((name, hook) -> {
             if (exists(state, name, hook) && !installed.parameters().retiring().containsKey(hook.interfaceIndex())) {

@@ -144,7 +144,7 @@ public record Ids(
         for (Image.Service service : image.services().values()) {
             nextProxy = Math.max(nextProxy, service.proxy() + 1);
         }
-        // A crash may leave routes without a listener. Skip their proxy ids, or a new proxy would get those routes.
+        // A crash can leave routes without a listener. Do not reuse their proxy ids: a new proxy would inherit them.
         for (Image.Match route : image.routes().keySet()) {
             nextProxy = Math.max(nextProxy, route.proxy() + 1);
         }

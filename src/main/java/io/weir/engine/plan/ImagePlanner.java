@@ -127,7 +127,7 @@ public final class ImagePlanner {
         forEachUse(proxyParts.proxies().removed(), proxyParts.routes().removed(), groups::release);
     }
 
-    /** Calls the visitor once per use of a target group: for each proxy's default group, and for each route key. */
+    /** Calls the visitor for each reference to a target group: once per proxy, and once per map key of each route. */
     private static void forEachUse(List<ProxyPart> proxies, List<RoutePart> routes, Consumer<GroupKind> visitor) {
         proxies.forEach(part -> visitor.accept(part.defaultGroup().kind()));
         routes.forEach(

@@ -16,9 +16,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Assigns the ids that proxies have in the BPF maps. A proxy keeps its id while the maps contain its listener. If the
- * listener was gone because its interface was missing, the proxy gets its old id back, unless that id is in use. A
- * proxy whose listener changes gets a new id: routes are keyed by id, and the old listener still needs its routes.
+ * Assigns the ids that proxies have in the BPF maps. A proxy keeps its id while the maps contain its listener. If a
+ * missing interface returns, the proxy gets its old id back, unless that id is in use. A proxy whose listener changes
+ * gets a new id, because routes are keyed by id and the old listener still needs its routes.
  */
 final class ProxyNumbers {
 

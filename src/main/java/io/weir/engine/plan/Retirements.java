@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 
 /**
  * Tracks <em>retiring</em> interfaces, which have lost their last listener but stay attached until their connections
- * have ended. Flow records do not name their interface, so an interface waits for every flow that might use it. Such
- * flows began before the interface retired. They belong to a removed proxy, or to a proxy that listened there.
+ * have ended. Flow records do not name their interface. So an interface waits for all flows that began before it
+ * retired and that belong to a removed proxy or to a proxy that listened on the interface.
  *
  * @param listeners the existing proxies that listen or have listened on each attached interface, by interface index
  * @param since when each retiring interface lost its last listener, by interface index
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 public record Retirements(
         Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited, long startedAt) {
 
-    /** Added to a flow's age, because ages are in whole seconds and a flow may begin while the maps are updated. */
+    /** A safety margin for flow ages, which are in whole seconds. It also covers flows that begin during an update. */
     private static final long MARGIN_MS = 2_000;
 
     /**

@@ -8,7 +8,7 @@ import java.util.Set;
 /** Defines how long a freed id or table in the BPF maps must stay unused before it is allocated again. */
 public final class ReuseDelay {
 
-    /** The reuse delay for group ids and Maglev tables. It far exceeds the microseconds that a packet uses them. */
+    /** The reuse delay for group ids and Maglev tables. A packet in flight uses them for only microseconds. */
     static final long IN_FLIGHT_MS = 2_000;
 
     private static final Duration TARGET = Duration.ofSeconds(60);
@@ -17,7 +17,7 @@ public final class ReuseDelay {
 
     /**
      * Returns how long a freed target index must stay unused. The delay is at least twice the SYN timeout, so that
-     * half-open flows expire first. They use the index, but are missing from the count of active flows.
+     * half-open flows expire first. Such flows still use the index, but do not count as active.
      */
     static long targetMs(Settings settings) {
         Duration syn = settings.timeouts().syn();

@@ -22,7 +22,7 @@ final class SliceSpace {
     private final BitSet taken = new BitSet();
     private int used;
 
-    /** Where the last search for each size ended. Until a slice is released, no earlier gap is large enough. */
+    /** For each table size, the offset at which to resume searching. All gaps before that offset are too small. */
     private final Map<Integer, Integer> searched = new HashMap<>();
 
     SliceSpace copy() {

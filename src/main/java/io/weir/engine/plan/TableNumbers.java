@@ -88,7 +88,7 @@ final class TableNumbers {
         return slice;
     }
 
-    /** Allocates a Maglev table, unless an identical one exists. Tables from before a restart are also reused. */
+    /** Allocates a Maglev table, or reuses an identical table, which may date from before a restart. */
     private Slice findOrAllocate(TableDemand demand) {
         for (int size : demand.sizes()) {
             Optional<Slice> kept = orphanSizes.contains(size) ? identical(filled(demand, size)) : Optional.empty();
@@ -151,13 +151,11 @@ final class TableNumbers {
                         .toList());
     }
 
-    /** Increments the reference counts of a group's tables. */
     void claim(GroupKind kind) {
         use(kind.v4(), 1);
         use(kind.v6(), 1);
     }
 
-    /** Decrements the reference counts of a group's tables. */
     void release(GroupKind kind) {
         use(kind.v4(), -1);
         use(kind.v6(), -1);

@@ -32,8 +32,8 @@ record WeightInputs(
     }
 
     /**
-     * Whether the hash that selects a target covers only the client's address. Even a proxy with a persistence table
-     * needs such a hash, to keep a client's parallel connections on one target until the table has an entry.
+     * Whether the hash that selects a target covers only the client's address. A proxy with a persistence table also
+     * hashes this way, so that a new client's parallel connections reach one target before its table entry exists.
      *
      * @param isPersistent whether the target group sets {@code :session-persistence}
      */

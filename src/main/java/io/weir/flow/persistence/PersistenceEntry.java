@@ -20,8 +20,8 @@ public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age,
     public record Key(int group, Cidr client) {}
 
     /**
-     * Merges two entries for one client by keeping the newer one. The result gets the later of the two expiry times in
-     * two cases: an operator has cleared the newer entry, or both entries have the same server address.
+     * Merges two entries for one client by keeping the newer one. The result gets the later of the two expiry times if
+     * an operator has cleared the newer entry, or if both entries have the same server address.
      */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry younger = other.age.compareTo(age) < 0 ? other : this;

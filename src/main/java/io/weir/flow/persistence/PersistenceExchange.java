@@ -22,7 +22,7 @@ public final class PersistenceExchange {
     /** The maximum number of frames sent at once, so that a large table does not delay flow replication. */
     private static final int FRAMES_IN_ROUND = 16;
 
-    /** The overlap of successive updates. It exceeds one tick of the entries' timestamps, so no change is missed. */
+    /** How far successive updates overlap, so that no change is missed. It exceeds the timestamps' resolution. */
     private static final long OVERLAP_MS = 20;
 
     private final PersistenceTable table;

@@ -41,7 +41,7 @@ public final class BpfMap implements AutoCloseable {
     /** The flags BPF_F_INNER_MAP and BPF_F_MMAPABLE. The latter makes the values start at a page boundary. */
     private static final int INNER_FLAGS = 1 << 12 | 1 << 10;
 
-    /** The batch size for reading a map. Batches read millions of entries per second; single lookups read 500,000. */
+    /** The batch size for reading a map. Batches read millions of entries a second, single lookups only 500,000. */
     private static final int ENTRIES_PER_BATCH = 4096;
 
     private final Descriptor descriptor;
@@ -207,7 +207,6 @@ public final class BpfMap implements AutoCloseable {
         });
     }
 
-    /** Visits the entries of the map until the visitor returns false. */
     public void walk(BiPredicate<MemorySegment, MemorySegment> visitor) {
         try (MapSlices slices = slices(ENTRIES_PER_BATCH)) {
             while (slices.hasNext()) {
@@ -230,8 +229,7 @@ public final class BpfMap implements AutoCloseable {
             boolean more = nextKey(MemorySegment.NULL, next);
             while (more) {
                 key.copyFrom(next);
-                // Read the next key first: if the visitor deletes this entry, the kernel would restart at the first
-                // key.
+                // Read the next key first. After the visitor deletes this key, iteration would start over.
                 more = nextKey(key, next);
                 if (lookup(key, value) && !visitor.test(key, value)) {
                     return;

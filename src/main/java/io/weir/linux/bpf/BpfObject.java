@@ -28,7 +28,7 @@ public final class BpfObject implements AutoCloseable {
     private static final int LOG_BUFFER = 56;
     private static final int LOG_SIZE = 64;
 
-    /** The size of the verifier log buffer: the most that kernel 5.1 allows. Before 6.4, a longer log loses its end. */
+    /** The verifier log's size, the maximum in Linux 5.1. Kernels before 6.4 cut off the end of a longer log. */
     private static final int LOG_BYTES = (1 << 24) - 1;
 
     private static final NativeFunction OPEN =
@@ -145,7 +145,6 @@ public final class BpfObject implements AutoCloseable {
             SET_MAX_ENTRIES.check("setting the size of map " + name, map, entries);
         }
 
-        /** Uses an existing map instead of creating a new one. */
         public void reuse(BpfMap existing) {
             REUSE.check("reusing map " + name, map, existing.descriptor());
         }

@@ -81,9 +81,7 @@ public final class Btf {
             Optional<String> value,
             int valueSize) {}
 
-    /**
-     * Parses the .BTF section of an ELF object. Throws {@link IllegalArgumentException} if it is missing or corrupt.
-     */
+    /** Parses an ELF object's .BTF section. Throws IllegalArgumentException if the section is missing or corrupt. */
     public static Btf ofObject(byte[] elf) {
         return new Btf(BtfParser.parse(BtfParser.section(elf)));
     }
@@ -138,9 +136,7 @@ public final class Btf {
                 pointedTo(definition, "value").map(this::size).orElse(0));
     }
 
-    /**
-     * Reads N from a member declared as {@code __uint(name, N)}, which BTF encodes as a pointer to an array of size N.
-     */
+    /** Reads N from a {@code __uint(name, N)} member, which BTF encodes as a pointer to an array of size N. */
     private int number(BtfType definition, String member) {
         return pointedTo(definition, member).map(BtfType::count).orElse(0);
     }

@@ -27,7 +27,6 @@ public final class MapSlices implements AutoCloseable {
     private Batch batch;
     private boolean finished;
 
-    /** The buffers for one system call. */
     private record Batch(int entries, MemorySegment keys, MemorySegment values) {
         Batch(BpfMap map, int entries, Arena arena) {
             this(

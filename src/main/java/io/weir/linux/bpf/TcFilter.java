@@ -90,7 +90,7 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
         }
     }
 
-    /** Removes the queueing discipline with all its filters. */
+    /** Removes the clsact qdisc with all its filters. */
     public static void destroyClsact(int interfaceIndex) {
         try (Arena arena = Arena.ofConfined()) {
             DESTROY.check("removing clsact from interface " + interfaceIndex, hook(arena, interfaceIndex, BOTH));

@@ -21,7 +21,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
     public static FileAccess of(Path file) {
         try {
             Path real = file.toRealPath();
-            Optional<Entry> found = Entry.of(real).filter(Entry::isFile); // skip a pipe, as it is only temporary
+            Optional<Entry> found = Entry.of(real).filter(Entry::isFile); // ignore pipes, which are only temporary
             if (found.isEmpty()) {
                 return NONE;
             }
@@ -29,7 +29,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
             boolean isReached = folders.stream().allMatch(Entry::othersEnter);
             return new FileAccess(
                     isReached && found.get().othersRead(),
-                    replaceable(folders(file.toAbsolutePath().normalize())) // also check the path with its symlinks
+                    replaceable(folders(file.toAbsolutePath().normalize())) // check the unresolved path too
                             .or(() -> replaceable(folders))
                             .or(() -> Optional.of(real)
                                     .filter(_ -> isReached && found.get().othersWrite())));

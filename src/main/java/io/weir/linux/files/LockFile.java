@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * lock when its process exits.
  *
  * <p>Earlier Weir versions take an exclusive lock on a different, world-readable file. This class takes a shared lock
- * on that file to keep them out. Only an exclusive lock could block that, and other users cannot take one, because it
- * needs write access.
+ * on that file to keep those versions out. Other users cannot block the shared lock, because they would need an
+ * exclusive lock, which requires write access.
  */
 public final class LockFile {
 
@@ -26,7 +26,7 @@ public final class LockFile {
     private final Path file;
     private final Path former;
 
-    /** Never closed: closing any descriptor of a file releases all of the process's locks on it (fcntl(2)). */
+    /** This channel is never closed, as closing any descriptor of a file releases the process's locks (fcntl(2)). */
     private @Nullable FileChannel opened;
 
     private @Nullable FileChannel formerOpened;
@@ -110,8 +110,7 @@ public final class LockFile {
         }
         String inode = ":" + Files.getAttribute(path, "unix:ino");
         Optional<Long> holder = Optional.empty();
-        // Retry, because /proc/locks is read in chunks, and a line can be skipped if another lock is released
-        // meanwhile.
+        // Retry, because reading /proc/locks can skip a line if another lock is released between two reads.
         for (int attempt = 0; attempt <= MAX_READS && holder.isEmpty(); attempt++) {
             try (Stream<String> locks = Files.lines(Path.of("/proc/locks"))) { // streamed, as it can be huge
                 holder = holder(locks, inode, position);
@@ -122,8 +121,8 @@ public final class LockFile {
 
     /**
      * Finds the process that holds a lock, in /proc/locks lines such as {@code 1: POSIX ADVISORY WRITE 4711 00:1a:123
-     * 99 99}. The last fields are the pid, device:inode, first byte and last byte. Only the inode is compared, so a
-     * lock on another file system can match too. Untrusted processes are thus ignored.
+     * 99 99}. The last fields are the pid, device:inode, first byte and last byte. The device is not compared, so
+     * another user could fake a match on another file system. Untrusted processes are thus ignored.
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
         return locks.map(line -> line.trim().split(" +"))

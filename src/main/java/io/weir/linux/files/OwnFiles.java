@@ -46,7 +46,8 @@ public final class OwnFiles {
     public record Opened(FileChannel channel, Path file) {}
 
     /**
-     * Opens a file for reading and writing. Creates it and its directories if necessary; an existing file keeps its permissions.
+     * Opens a file for reading and writing. Creates the file and its directories if necessary. An existing file keeps
+     * its permissions.
      */
     public static Opened open(Path path, String permissions) throws IOException {
         Path file = placeFor(path);
@@ -93,7 +94,7 @@ public final class OwnFiles {
         return SafePath.resolve(directory);
     }
 
-    /** Sets the exact permissions in /run/weir, ignoring the umask. Other users' scripts must read these files. */
+    /** Under /run/weir, sets the permissions regardless of the umask, because other users' scripts read the files. */
     private static void openToReaders(Path created, Set<PosixFilePermission> permissions) throws IOException {
         if (created.startsWith(RUN)) {
             Files.setPosixFilePermissions(created, permissions);

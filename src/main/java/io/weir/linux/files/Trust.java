@@ -62,8 +62,8 @@ record Trust(int self, Set<Integer> users, Set<Integer> groups) {
     }
 
     /**
-     * Whether the Weir service runs as this user, that is, whether the user owns /run/weir. Only root can set that
-     * owner, so commands run by root trust this user. Such commands must keep their new files accessible to the user.
+     * Whether the Weir service runs as this user, that is, whether the user owns /run/weir. Only root can set the
+     * owner, so Weir commands that run as root trust this user. They must keep the files they create accessible to it.
      */
     static boolean isServiceUser(int user) throws IOException {
         return Entry.of(OwnFiles.RUN)

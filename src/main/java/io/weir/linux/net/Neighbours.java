@@ -8,8 +8,7 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * The kernel's neighbour tables (ARP and neighbour discovery), in the network namespace of the thread that created this
- * object.
+ * The kernel's ARP and NDP tables, in the network namespace of the thread that created this object.
  *
  * <p>The kernel keeps a managed neighbour's MAC address resolved by itself, even without traffic (NTF_EXT_MANAGED,
  * Linux 5.16).

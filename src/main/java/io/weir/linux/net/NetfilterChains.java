@@ -4,10 +4,7 @@ import io.weir.linux.Errno;
 import io.weir.linux.KernelException;
 import java.util.List;
 
-/**
- * Lists the nftables base chains, including those of iptables, in the calling thread's network namespace
- * (NFT_MSG_GETCHAIN).
- */
+/** Lists the nftables and iptables base chains in the calling thread's network namespace (NFT_MSG_GETCHAIN). */
 public final class NetfilterChains {
 
     /** The netlink message type that lists chains. Its upper byte is NFNL_SUBSYS_NFTABLES. */

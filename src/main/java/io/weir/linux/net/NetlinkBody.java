@@ -13,7 +13,7 @@ final class NetlinkBody {
 
     private final ByteBuffer buffer = ByteBuffer.allocate(ROOM).order(ByteOrder.nativeOrder());
 
-    /** Appends a struct as 4-byte words. Callers pack smaller fields for a little-endian CPU, which Weir requires. */
+    /** Appends a struct as 4-byte words. Callers pack smaller fields little-endian, as on all supported CPUs. */
     NetlinkBody numbers(int... values) {
         for (int value : values) {
             buffer.putInt(value);

@@ -24,7 +24,7 @@ public final class NetlinkSocket implements AutoCloseable {
     private static final int NETLINK_GENERIC = 16;
     private static final int ANSWER_BYTES = 65_536;
 
-    /** The largest reply about one object (NLMSG_GOODSIZE). Clearing a larger buffer would slow route lookups. */
+    /** The maximum size of a single-object reply (NLMSG_GOODSIZE). Zeroing a larger buffer would slow route lookups. */
     private static final int OBJECT_BYTES = 8_192;
 
     static final NativeFunction RECEIVE =
@@ -78,9 +78,7 @@ public final class NetlinkSocket implements AutoCloseable {
         return all;
     }
 
-    /**
-     * Sends a dump request, and passes each message to {@code reader}, so that a large reply is never held in memory.
-     */
+    /** Sends a dump request, and streams the messages to {@code reader}, so that a large reply is not buffered. */
     void forEach(String what, int type, byte[] body, Consumer<NetlinkMessage> reader) {
         String operation = "querying " + what;
         List<NetlinkMessage> part =

@@ -107,7 +107,7 @@ public final class NetworkChanges implements AutoCloseable {
      */
     private static final class NeighbourChanges {
 
-        /** The size limit of {@link #addresses}. Clearing a full map only makes each flow look up its route once more. */
+        /** {@link #addresses} is cleared at this size, which only costs each flow one extra route lookup. */
         private static final int MAX_NEIGHBOURS = 65536;
 
         private final Map<Key, ByteBuffer> addresses = new HashMap<>();
@@ -131,7 +131,7 @@ public final class NetworkChanges implements AutoCloseable {
             Key key = new Key(entry.interfaceIndex(), ByteBuffer.wrap(entry.address()));
             ByteBuffer address = ByteBuffer.wrap(entry.mac());
             if (isDeleted || !address.hasRemaining()) {
-                // A failed ARP or NDP lookup matters only if the MAC was known. Otherwise no next hop was cached.
+                // A deleted or unresolved neighbour matters only if its MAC was known, and so could have been cached.
                 return addresses.remove(key) != null || address.hasRemaining();
             }
             if (addresses.size() >= MAX_NEIGHBOURS) {

@@ -46,7 +46,7 @@ public final class PacketTap implements AutoCloseable {
     private static final NativeFunction RECEIVE =
             NativeFunction.libc("recvfrom", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, ADDRESS);
 
-    /** The socket is opened with protocol 0, so it receives nothing until the filter is attached and it is bound. */
+    /** Opened with protocol 0, so that the socket receives nothing before it has its filter and is bound. */
     private final Descriptor socket = Libc.socket("opening a packet socket", AF_PACKET, Libc.SOCK_DGRAM_CLOEXEC, 0);
 
     /** A captured packet. {@code head} holds its first bytes, starting at the IP header. */

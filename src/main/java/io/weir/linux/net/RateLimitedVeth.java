@@ -38,7 +38,7 @@ public record RateLimitedVeth(int first, int second) {
 
     private static final int MAX_MTU = 65_535;
 
-    /** Bytes that the TBF qdisc adds to each packet's size. This dwarfs real sizes, so TBF limits the packet rate. */
+    /** Bytes that TBF adds to each packet's size. Real sizes then hardly matter, so TBF limits packets per second. */
     private static final int OVERHEAD = 60_000;
 
     private static final int USUAL_PACKET = 1_500;
