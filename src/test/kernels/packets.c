@@ -225,7 +225,8 @@ static void write_target(int family, __u32 index, __u32 slice)
 	struct party party_of = party(family, "10.0.0.3", "fd00::3", TARGET_PORT);
 	struct target target = { .port = htons(TARGET_PORT), .family = family };
 	struct target_key key = { .port = htons(TARGET_PORT), .family = family };
-	__u64 word = index; /* the first slot in this word holds the target's index */
+	/* Each map value packs several Maglev slots. The first slot of this value gets the target's index. */
+	__u64 word = index;
 	struct group group = { .offset = SLOTS_IN_WORD * index, .size = 1 };
 
 	memcpy(target.address, &party_of.address, sizeof(target.address));
@@ -262,7 +263,8 @@ void configure(int interface)
 	struct service_key key = { .interface = interface, .port = htons(LISTENER_PORT), .protocol = IPPROTO_TCP };
 	struct service service = { .proxy = 1 };
 	struct link link = { .flags = LINK_REDIRECT };
-	__u64 station = (__u64)interface << 48; /* the test frames' destination MAC is all zeros */
+	/* A key of the map local_macs: the interface index, followed by the test frames' all-zero destination MAC. */
+	__u64 station = (__u64)interface << 48;
 	__u32 here = 1;
 
 	write_target(FAMILY_V4, 1, 0);

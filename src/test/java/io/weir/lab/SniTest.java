@@ -12,7 +12,7 @@ import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests SNI routing on one node. The second group kills the node's process. */
+/** Tests SNI routing on one node. The nested class {@code Faults} runs last, because it kills the node's process. */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
 class SniTest {

@@ -17,7 +17,10 @@ final class StormLedger {
         }
     }
 
-    /** Called before a change. Until the change is confirmed, both the old and the new servers are allowed. */
+    /**
+     * Records a port's next set of servers. Call this before the configuration changes. Until the change is confirmed,
+     * both the old and the new servers may answer.
+     */
     synchronized void change(int port, int servers) {
         history.get(port).add(servers);
     }
@@ -33,7 +36,8 @@ final class StormLedger {
      */
     synchronized int allowedSince(int port, int then) {
         List<Integer> all = history.get(port);
-        // Include the state before that change, which may still have been in effect when the connection was opened.
+        // Start one entry before "then": the previous configuration may still have been in effect when the connection
+        // was opened.
         return all.subList(Math.max(0, then - 1), all.size()).stream().reduce(0, (a, b) -> a | b);
     }
 

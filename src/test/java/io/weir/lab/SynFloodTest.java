@@ -24,7 +24,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests floods that need a node of their own. {@link TwoArmTest} floods a node with the default settings. */
+/** Tests SYN floods that need a node with non-default settings. {@link TwoArmTest} covers the default settings. */
 @LabTest
 @Tag("slow")
 class SynFloodTest {

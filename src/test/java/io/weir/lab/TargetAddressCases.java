@@ -38,7 +38,10 @@ abstract class TargetAddressCases {
     private static final int TO_FRONT = 90;
     private static final int TO_BACK = 91;
 
-    /** Differs from web1's port. Replies carry no zone, so the flows of the two servers could otherwise collide. */
+    /**
+     * The port of the server "behind". It must differ from the port of web1, which has the same link-local address. A
+     * reply carries no IPv6 zone, so with equal ports it could match a flow of either server.
+     */
     private static final int BEHIND_PORT = 8081;
 
     /** The loopback addresses, the addresses of the listening interface, and the addresses of another interface. */
@@ -113,7 +116,7 @@ abstract class TargetAddressCases {
     }
 
     @Test
-    void targets_on_this_host_answer_and_see_the_client() throws Exception {
+    void targets_on_this_host_answer_and_see_the_clients_address() throws Exception {
         for (String address : localTargets(mode)) {
             assertAnswers(address, vip(address), port(address));
             try (Conversation datagrams = Conversation.udp(site.client(), vip(address), port(address))) {

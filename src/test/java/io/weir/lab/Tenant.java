@@ -36,7 +36,8 @@ final class Tenant {
     private static void serve(Socket connection, String name) {
         try (connection) {
             connection.setTcpNoDelay(true);
-            connection.setSoTimeout(120_000); // a client never closes if its test network is deleted first
+            // Without a timeout, the read would block forever if the test network is deleted before the client closes.
+            connection.setSoTimeout(120_000);
             connection.getOutputStream().write((name + "\n").getBytes(US_ASCII));
             connection.getInputStream().transferTo(connection.getOutputStream());
         } catch (IOException clientLeft) {

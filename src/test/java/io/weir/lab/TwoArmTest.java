@@ -16,8 +16,9 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs several groups of tests on one node of a two-arm {@link Site}. The first two groups need offloads on the links,
- * and the later groups turn them off. Each group has its own client ports.
+ * Runs several nested test classes on one node, which has separate interfaces for clients and servers ("two-arm"). The
+ * first two classes need offloads on the links, and the later classes turn offloads off. Each class uses its own client
+ * ports.
  */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)

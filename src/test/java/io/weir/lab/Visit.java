@@ -124,7 +124,10 @@ record Visit(Socket socket) implements AutoCloseable {
         }
     }
 
-    /** Copies random bytes from the pool, at an offset that depends on the block number. Generating them is slower. */
+    /**
+     * Fills a block from a pool of random bytes, which is faster than generating new bytes. The block number determines
+     * the offset in the pool.
+     */
     private static byte[] fill(byte[] block, int number) {
         System.arraycopy(POOL, (int) (number * 40_503L % (POOL.length - BLOCK)), block, 0, BLOCK);
         return block;

@@ -81,7 +81,8 @@ final class Weir {
 
     /**
      * Waits until the data path has discarded its cached next hops, so that it uses the host's current MTUs and routes.
-     * The node may have handled the test's own change already, so this method makes one more change to wait for.
+     * The node discards the cache after every route change, but may already have done so for the caller's change. This
+     * method therefore adds and removes a dummy route, and waits for the node to react.
      */
     void awaitFreshNextHops() {
         long before = setting("generation");

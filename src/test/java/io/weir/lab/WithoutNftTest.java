@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 @LabTest
 class WithoutNftTest {
 
-    /** Also drops the capabilities for loading BPF programs, so that {@code weir check} skips its slow test load. */
+    /**
+     * A wrapper command that hides nft by shortening PATH. The wrapper also drops the capabilities for loading BPF
+     * programs, so that {@code weir check} skips its slow trial load of the programs.
+     */
     private static final List<String> WITHOUT_NFT =
             List.of("setpriv", "--bounding-set=-sys_admin,-bpf", "--inh-caps=-all", "env", "PATH=/usr/bin");
 

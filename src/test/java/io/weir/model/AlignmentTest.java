@@ -37,7 +37,7 @@ class AlignmentTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("changes")
-    void each_element_is_mapped_to_its_index_in_the_earlier_list(
+    void each_element_of_a_changed_list_is_mapped_to_its_index_in_the_original_list(
             String what, List<?> before, List<?> after, int[] positions) {
         assertThat(Alignment.of(before, after)).as(what).isEqualTo(positions);
     }

@@ -12,7 +12,7 @@ class HeapShareTest {
     private final HeapShare share = new HeapShare(8 * MIB);
 
     @Test
-    void requests_run_in_parallel_until_the_budget_is_used_up() {
+    void requests_run_in_parallel_until_the_heap_budget_is_used_up() {
         HeapShare.Lease first = share.take(5 * MIB, Duration.ZERO).orElseThrow();
         assertThat(share.take(3 * MIB, Duration.ZERO)).isPresent();
         assertThat(share.take(MIB, Duration.ZERO)).isEmpty();

@@ -174,7 +174,10 @@ class HiddenFieldsTest {
                 control);
     }
 
-    /** Calls a {@code with} method with each value of the record that has the right type, and returns the copies. */
+    /**
+     * Calls a {@code with} method once for each accessor of the record whose type matches the method's parameter,
+     * passing the accessor's value. Returns the resulting copies of the record.
+     */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();
         for (Method accessor : record.getClass().getDeclaredMethods()) {

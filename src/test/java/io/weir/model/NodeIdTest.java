@@ -11,7 +11,7 @@ class NodeIdTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "lb 1", "lb/1", "lb\n1", "lb-1 ", "löwe"})
-    void a_name_with_invalid_characters_is_refused(String name) {
+    void a_node_name_with_invalid_characters_is_refused(String name) {
         assertThatIllegalArgumentException().isThrownBy(() -> new NodeId(name)).withMessageContaining("1 to 64");
     }
 

@@ -35,7 +35,7 @@ class ServerNameTest {
         "😀.example, xn--e28h.example",
         "' a.example\u00a0', a.example"
     })
-    void names_are_normalized_to_the_form_that_clients_send(String typed, String sent) {
+    void server_names_are_normalized_to_the_form_that_tls_clients_send(String typed, String sent) {
         assertThat(SniRoute.normalised(typed)).isEqualTo(sent);
         assertThat(SniRoute.normalised(sent)).isEqualTo(sent);
     }

@@ -33,9 +33,10 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_migrated_udp_flow_with_an_unset_timestamp_still_leaves_an_unavailable_target(Family family) {
+    void a_migrated_udp_flow_with_an_unset_timestamp_still_moves_away_from_an_unavailable_target(Family family) {
         run(family, story -> {
-            // Simulate an unset timestamp of 0. Jiffies wrap around, so for weeks at a time 0 looks like a future time.
+            // An unset timestamp is 0. The jiffies counter wraps around, so 0 can appear to be in the future for weeks.
+            // Simulate that case with a timestamp in the future.
             long meaningless = story.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
                             story,
@@ -128,7 +129,7 @@ class AdoptionTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void answers_to_datagrams_from_before_a_migration_return_from_all_targets(Family family) {
+    void after_a_migration_every_target_can_still_answer_datagrams_that_were_sent_before_it(Family family) {
         run(family, story -> {
             List<Role> targets = List.of(TARGET, OTHER_TARGET);
             for (Role target : targets) {

@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * Tests connections that are routed by SNI for race conditions. One thread sends the clients' data, and another sends
- * the targets' replies. Both threads work on the same connection at the same time.
+ * Looks for race conditions in SNI routing. One thread sends the clients' data, and another sends the targets' replies.
+ * Both threads work on the same connection at the same time.
  */
 final class BindingRace {
 

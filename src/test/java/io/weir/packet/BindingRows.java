@@ -298,7 +298,10 @@ final class BindingRows {
                         Reason.REJECTED));
     }
 
-    /** Runs both handshakes of a proxy with the PROXY protocol, until the header and the hello are sent. */
+    /**
+     * Runs the client's and the target's handshake on a listener that uses the PROXY protocol. Stops once the target
+     * has been sent the PROXY header and the ClientHello.
+     */
     private static void sendsProxyHeader(Story story, Caller caller) {
         byte[] header = ProxyProtocolRows.Headed.v2(story).header();
         caller.opens();

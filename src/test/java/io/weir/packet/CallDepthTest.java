@@ -18,9 +18,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Keeps a margin below the verifier's limits of 512 bytes of stack and 8 frames, to allow for new code and other
- * compilers. The calculation follows {@code check_max_stack_depth} of Linux 6.1. A callback counts as called by the
- * function that takes its address; for timer callbacks, this is stricter than the kernel.
+ * Checks that the BPF programs stay well below the verifier's limits of 512 bytes of stack and 8 call frames. The
+ * margin allows for new code and other compilers. The calculation follows {@code check_max_stack_depth} of Linux 6.1. A
+ * callback is treated as if the function that takes its address called it. For timer callbacks, this rule is stricter
+ * than the kernel's.
  */
 class CallDepthTest {
 

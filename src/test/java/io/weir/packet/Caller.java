@@ -48,7 +48,7 @@ final class Caller {
         offeredMss = story.v4() ? 1460 : 1440;
     }
 
-    /** A connection from the next port. */
+    /** Returns a new connection whose client port is one higher. */
     Caller next() {
         Caller next = new Caller(story);
         next.port = port + 1;
@@ -199,7 +199,10 @@ final class Caller {
         story.client(bytes(0, 0)).dropped(HELLO_TAKEN);
     }
 
-    /** Sends a segment that does not complete the server name, and expects an acknowledgment. */
+    /**
+     * Sends a part of the ClientHello that ends before the server name is complete. Expects the data path to
+     * acknowledge the stream up to the offset {@code upTo}.
+     */
     void isAcknowledged(Packet segment, int upTo) {
         int room = options.scales() ? ((Hellos.ROOM - upTo) >> OFFERED_SCALE) + 1 : Hellos.ROOM - upTo;
         Tcp ack = new Tcp(vip.port(), port, ACK, cookie + 1, isn + 1 + upTo, room, NOTHING, NOTHING);
@@ -207,7 +210,10 @@ final class Caller {
                 .answered(HELLO_TAKEN, RejectRows.answer(segment, ack).frame());
     }
 
-    /** Expects the data path to replace the packet of {@code step} with the first SYN to the target. */
+    /**
+     * Expects the data path to send its first SYN to the target, instead of forwarding the client's packet that
+     * {@code step} checks.
+     */
     void calls(Step step) {
         step.counting(target, Count.SYNS).sent(story.forwarded(call(), target));
     }

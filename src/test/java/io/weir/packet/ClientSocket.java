@@ -68,7 +68,10 @@ record ClientSocket(Story story, Mode mode) {
         }
     }
 
-    /** Checks the number of records, which only the NAT modes keep. None of them may be a connection. */
+    /**
+     * Checks the number of per-datagram records in the flow table. Only the NAT modes create these records. Also checks
+     * that the table has no half-open or established flow.
+     */
     void hasRecords(int count) {
         DataPathTables tables = story.path().tables();
         assertThat(tables.count(State.PER_DATAGRAM)).isEqualTo(mode == Mode.DIRECT ? 0 : count);

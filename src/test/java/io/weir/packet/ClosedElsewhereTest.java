@@ -81,7 +81,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_connection_closes_if_its_two_fins_pass_different_nodes(Family family) {
+    void a_connection_closes_even_if_its_two_fins_pass_through_different_nodes(Family family) {
         runReplicating(family, story -> {
             report(story, peerFlow(story), TARGET_FIN);
             Packet fin = story.tcp(CLIENT, VIP, FIN | ACK);
@@ -202,7 +202,7 @@ class ClosedElsewhereTest extends SurroundedTest {
     }
 
     @Test
-    void a_dsr_flow_taken_over_from_a_delayed_replica_accepts_the_peers_report_of_its_close() {
+    void a_peers_close_report_applies_to_a_taken_over_dsr_flow_despite_replication_delay() {
         runReplicating(Family.V4, story -> {
             takeOverDsrFlow(story);
 
@@ -217,7 +217,7 @@ class ClosedElsewhereTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_full_nat_flow_taken_over_from_a_delayed_replica_accepts_the_peers_report_of_its_close(Family family) {
+    void a_peers_close_report_applies_to_a_taken_over_full_nat_flow_despite_replication_delay(Family family) {
         runReplicating(family, story -> {
             FlowRecord flow = takeOverFullNatFlow(story, CLIENT_FIN);
 

@@ -34,7 +34,7 @@ class CompletenessTest {
     private static final Set<Reason> ONLY_V6 =
             Set.of(Reason.EXTENSION_HEADER, Reason.LINK_LOCAL, Reason.LINK_UNREACHABLE);
 
-    /** Reasons that cannot occur at egress. */
+    /** The reason codes that cannot occur at the TC egress hook, each with an explanation. */
     private static final Map<Reason, String> NOT_AT_EGRESS = new EnumMap<>(Map.ofEntries(
             Map.entry(Reason.NO_FLOW, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.NOT_UNICAST, ONLY_WHERE_PACKETS_COME_IN),

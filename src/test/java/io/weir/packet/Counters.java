@@ -51,7 +51,7 @@ public record Counters(
         }
     }
 
-    /** The differences to earlier counters, without zeros. */
+    /** Returns how much each counter has changed since {@code before}. Unchanged counters are omitted. */
     public Counters since(Counters before) {
         Set<Integer> both = new TreeSet<>(targets.keySet());
         both.addAll(before.targets.keySet());

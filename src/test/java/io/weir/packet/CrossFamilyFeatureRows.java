@@ -101,7 +101,10 @@ final class CrossFamilyFeatureRows {
         return connection;
     }
 
-    /** Opens a connection whose client first sends {@code data}. The header must be followed by {@code combined}. */
+    /**
+     * Opens a connection whose client first sends {@code data}. Expects the target's first segment to contain the PROXY
+     * header, followed by the bytes {@code combined}.
+     */
     private static void opens(Headed headed, Flag version, byte[] data, byte[] combined) {
         Crossing connection = begins(headed, version);
         int length = headed.header().length;

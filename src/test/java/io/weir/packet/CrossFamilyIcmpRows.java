@@ -22,18 +22,28 @@ import java.util.stream.IntStream;
  */
 final class CrossFamilyIcmpRows {
 
-    /** How much of the quoted transport header and data a translated error keeps: what fits in 576 bytes of IPv4. */
+    /**
+     * The maximum number of bytes that a translated ICMP error quotes after the inner IP header. With this many, an
+     * IPv4 error is 576 bytes long.
+     */
     private static final int QUOTED_BYTES = 528;
 
     private static final int INTERNETWORK_CONTROL = 0xc0;
     private static final int NONE = -1;
 
-    /** RFC 7915 figure 3: the pointer into the IPv6 header, for each byte of the IPv4 header and the byte after it. */
+    /**
+     * Translates the pointer of an ICMP "parameter problem" error (RFC 7915 figure 3). The index is an offset in the
+     * IPv4 header, and the value is the matching offset in the IPv6 header. The last index is just past the IPv4
+     * header.
+     */
     private static final int[] POINTERS_TO_V6 = {
         0, 1, 4, 4, NONE, NONE, NONE, NONE, 7, 6, NONE, NONE, 8, 8, 8, 8, 24, 24, 24, 24, NONE
     };
 
-    /** RFC 7915 figure 6, for the bytes before the addresses. */
+    /**
+     * Translates the pointer of an ICMPv6 "parameter problem" error to an offset in the IPv4 header (RFC 7915 figure
+     * 6). Covers only the first 8 bytes of the IPv6 header, which precede the addresses.
+     */
     private static final int[] POINTERS_TO_V4 = {0, 1, NONE, NONE, 2, 2, 9, 8};
 
     /** @param rest the second word of the header, which holds an MTU or a pointer */
@@ -189,7 +199,9 @@ final class CrossFamilyIcmpRows {
         return Arrays.copyOf(whole, whole.length - Math.max(0, packet.transportBytes().length - bytes));
     }
 
-    /** Returns an error from the router on this end's side. */
+    /**
+     * Builds an ICMP error from a router. {@code end} selects the router on the client's side or on the target's side.
+     */
     private static Packet error(End end, Header header, byte[] quote) {
         return Packet.between(
                 end.family(),
@@ -204,13 +216,19 @@ final class CrossFamilyIcmpRows {
                 end, end.family() == Family.V4 ? new Header(3, 4, 1300) : new Header(2, 0, 1300), quote(about, quoted));
     }
 
-    /** Sends an error of {@link #tooBig}, and expects it to reach the other end as an error about {@code original}. */
+    /**
+     * Sends an ICMP error that {@link #tooBig} has built. Expects the other end of the connection to receive a
+     * translated error that quotes {@code original}.
+     */
     static void passes(End end, Packet error, Packet original, int quoted) {
         Header header = end.family() == Family.V4 ? new Header(2, 0, 1320) : new Header(3, 4, 1280);
         end.arrives(end.sends(error), error, translated(end, header, original, Math.min(quoted, QUOTED_BYTES)));
     }
 
-    /** Returns the error that the sender of {@code original} must get. Its IP headers are those of a new error. */
+    /**
+     * Returns the ICMP error that the sender of {@code original} must receive. The IP header fields are set as for a
+     * newly generated error, and are not copied from the incoming error.
+     */
     private static Packet translated(End end, Header header, Packet original, int quoted) {
         Family family = end.peer().family();
         Icmp icmp = new Icmp(

@@ -182,7 +182,10 @@ final class CrossFamilyRows {
                         .counting(Reason.UNTRANSLATABLE));
     }
 
-    /** Returns another address. In IPv6, it has the same 32-bit words, so it has the same hash in a flow record. */
+    /**
+     * Returns a different address. For IPv6, this method swaps two 32-bit words. The swap does not change the address
+     * hash that a flow record stores, so the two addresses collide.
+     */
     private static IpAddress withSwappedWords(IpAddress address) {
         return address.family() == Family.V4
                 ? new IpAddress(Family.V4, 0, address.low() + 100)

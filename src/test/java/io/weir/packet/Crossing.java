@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A test connection from CLIENT, in the story's address family, to a target in the other family. Expected packets are
- * built from scratch as RFC 7915 describes them, so their checksums are not derived from those of the input.
+ * A test connection from CLIENT, in the test case's address family, to a target in the other family. Expected packets
+ * are built from scratch as RFC 7915 describes them, so their checksums are not derived from those of the input.
  *
  * @param source the host whose address the target sees
  */
@@ -49,7 +49,10 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
         story.node(setup -> sending(Pooling.inTurns(setup, targets), story.family(), Setup.GROUP));
     }
 
-    /** Replaces each target in the clients' table of a group with the same host in the other family. */
+    /**
+     * Changes a target group so that clients of the family {@code clients} go to the targets' addresses in the other
+     * family.
+     */
     static Setup sending(Setup setup, Family clients, int group) {
         return setup.withSlots(
                 new Setup.Slice(group, clients), setup.slots().get(new Setup.Slice(group, other(clients))));
@@ -117,7 +120,10 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
         return Arrays.stream(Family.values()).map(this::end).toList();
     }
 
-    /** The client or the target as a sender, for rules that depend on a packet's family and not on its direction. */
+    /**
+     * One end of the connection: the client or the target. A test can send from either end with the same code, to check
+     * rules that depend only on a packet's address family.
+     */
     record End(Crossing connection, boolean isClient) {
 
         Family family() {

@@ -309,7 +309,10 @@ public final class DataPath implements AutoCloseable {
         return result;
     }
 
-    /** Returns skb->cb as the last TC program left it. The kernel keeps it in a packet that is injected at ingress. */
+    /**
+     * Returns skb->cb as the last TC program left it. The kernel preserves skb->cb when a program injects the packet at
+     * ingress.
+     */
     byte[] controlBlock() {
         return Arrays.copyOfRange(lastContext, SKB_CONTROL_BLOCK, SKB_CONTROL_BLOCK + CONTROL_BLOCK_BYTES);
     }
@@ -391,8 +394,8 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * The active connections by proxy and target. The map is slow to read, so it is reread only when the number of
-     * connections has changed.
+     * Returns the number of connections opened so far, by proxy and target. The map is slow to read, so it is reread
+     * only when the total in {@code targets} has changed.
      */
     private Map<String, Long> connections(Map<Integer, Map<Counters.Count, Long>> targets) {
         long count = targets.values().stream()

@@ -78,7 +78,10 @@ public final class DataPathTables implements AutoCloseable {
         buckets = count;
     }
 
-    /** Removes the totals of all flows, and fills the map with unused keys until it has room for only this many. */
+    /**
+     * Empties the map of per-flow packet and byte totals. Then fills the map with dummy keys, until only {@code flows}
+     * entries are free.
+     */
     void limitTotals(int flows) {
         BpfMap map = map(MapShape.TOTALS);
         DataPath.deleteAll(map);
@@ -207,8 +210,9 @@ public final class DataPathTables implements AutoCloseable {
     }
 
     /**
-     * Adds the record of a flow that is past its handshake to the maps. An ended flow (state REPLACED) stays in the
-     * table until it is freed, so a live flow can have the same addresses. The live flow takes precedence.
+     * Adds a flow that has completed its handshake to {@code flows} and {@code totals}. An ended flow (state REPLACED)
+     * stays in the flow table until it is freed, so a live flow can have the same addresses. In that case, the live
+     * flow is reported.
      */
     private void readConfirmed(
             Stored record, Map<Tables.Key, Tables.Flow> flows, Map<Tables.Key, Tables.Totals> totals, long now) {
@@ -302,7 +306,8 @@ public final class DataPathTables implements AutoCloseable {
         earlier(FlowAbi.Flow.SEEN, flow, jiffies);
         earlier(FlowAbi.Flow.CREATED, flow, jiffies);
         if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP && !isHalfOpen(record.number(FlowAbi.Flow.STATE))) {
-            earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies); // for UDP: when the target was last checked
+            // In a UDP flow, this field holds the time at which the target's availability was last checked.
+            earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies);
         }
         earlier(FlowAbi.Flow.HOP_CHECKED, flow, jiffies / MOMENT);
     }
@@ -383,7 +388,10 @@ public final class DataPathTables implements AutoCloseable {
         TargetArrays.rewrite(map(MapShape.TARGET_LIMITS), change);
     }
 
-    /** Simulates elapsed time for a token bucket, by moving the time at which it is full {@code by} earlier. */
+    /**
+     * Simulates elapsed time for a token bucket. The bucket is stored as the time at which it will be full, so this
+     * method subtracts {@code by} from that time.
+     */
     private static void fuller(MemorySegment fullAt, long by) {
         fullAt.set(JAVA_LONG, 0, Math.max(0, fullAt.get(JAVA_LONG, 0) - by));
     }
@@ -432,7 +440,8 @@ public final class DataPathTables implements AutoCloseable {
         int state = record.number(FlowAbi.Flow.STATE);
         long idle = now - FlowAbi.Flow.SEEN.get(record.flow()) & 0xffffffffL;
         if (idle > Setup.jiffies(halfOpenSeconds(record, state)) || state == Tables.State.PER_DATAGRAM.ordinal()) {
-            return; // already expired, or one of several records with the same key
+            // Skip expired flows. Also skip per-datagram records, because several of them can have the same key.
+            return;
         }
         boolean tcp = record.number(FlowAbi.Flow.PROTOCOL) == Transport.TCP;
         Tables.HalfOpen value = new Tables.HalfOpen(

@@ -100,7 +100,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_rst_does_not_reach_the_next_connection_that_reuses_the_source_port(Family family) {
+    void an_rst_for_a_deleted_flow_does_not_reach_a_new_connection_that_reuses_its_nat_source_port(Family family) {
         run(family, story -> {
             story.forwardBy(FullNatRows.FULL_NAT);
             Translated first = Translated.usual(story).connects();
@@ -126,7 +126,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_syn_ack_on_a_deleted_flow_is_forwarded(Family family) {
+    void a_syn_ack_for_a_deleted_flow_passes_the_egress_hook_unchanged(Family family) {
         run(family, story -> {
             story.handshake();
             delete(story);
@@ -137,7 +137,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void across_families_each_end_of_a_deleted_flow_is_reset_in_its_own_family(Family family) {
+    void each_end_of_a_deleted_cross_family_flow_gets_an_rst_in_its_own_address_family(Family family) {
         run(family, story -> {
             Crossing connection = Crossing.start(story).connects();
             delete(story);

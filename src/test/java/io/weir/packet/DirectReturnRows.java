@@ -146,7 +146,9 @@ final class DirectReturnRows {
                         }),
                 row(way, "unverified connections get half of the table, and leave the rest to other modes", direct -> {
                             Story story = direct.story();
-                            story.node(setup -> setup.withHighWatermark(3)); // 3/4 of a table of four flows
+                            // The high watermark is 3/4 of the flow table's capacity, so this simulates a table for
+                            // four flows.
+                            story.node(setup -> setup.withHighWatermark(3));
                             direct.connects(CLIENT, TARGET);
                             direct.connects(OTHER_CLIENT, TARGET);
                             direct.reaches(TARGET, story.syn(FAR_CLIENT, VIP), step -> step.counting(Count.SYNS));

@@ -40,7 +40,8 @@ class ExpiryRaceTest extends SurroundedTest {
             path.hand(Hook.XDP, Side.CLIENTS, syn, 0);
             path.hand(Hook.XDP, Side.SERVERS, synAck, 0);
             path.hand(Hook.XDP, Side.CLIENTS, ack, 0);
-            path.hand(Hook.XDP, Side.CLIENTS, ack, 0); // repeated in case expiry had locked the flow's entry
+            // Send the ACK again, in case the expiry timer held the flow's lock when the first ACK arrived.
+            path.hand(Hook.XDP, Side.CLIENTS, ack, 0);
         }
     }
 

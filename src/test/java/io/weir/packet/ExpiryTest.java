@@ -178,10 +178,9 @@ class ExpiryTest extends SurroundedTest {
             story.path().objects().startExpiry();
             await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = story.syn(OTHER_CLIENT, VIP);
-            story.client(syn)
-                    .ending(TARGET)
-                    .counting(Count.SYNS)
-                    .sent(story.forwarded(syn)); // CLIENT's idle flow has already left the active count
+            // This step also sees an earlier counter change: the expiry timer has removed CLIENT's idle flow from the
+            // target's count of active flows.
+            story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
             Packet ack = story.tcp(OTHER_CLIENT, VIP, ACK);
@@ -197,7 +196,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void closed_flows_and_flows_replaced_by_a_new_syn_expire_early_and_are_counted_as_ended_once(Family family) {
+    void a_closed_or_replaced_flow_expires_early_and_its_end_is_counted_only_once(Family family) {
         run(family, story -> {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             Packet reset = story.tcp(TARGET, OTHER_CLIENT, RST);
@@ -221,8 +220,8 @@ class ExpiryTest extends SurroundedTest {
     }
 
     /**
-     * Timestamps are 32-bit jiffies, which wrap after 49 days. So an age of more than half of that time cannot be
-     * computed by a plain subtraction.
+     * Timestamps are 32-bit jiffies, which wrap around after 49 days. A plain subtraction therefore gives a wrong age
+     * for a flow that is older than half of those 49 days.
      */
     @ParameterizedTest
     @EnumSource(Family.class)
@@ -239,7 +238,8 @@ class ExpiryTest extends SurroundedTest {
                 rest(story, 0);
                 passAll(story);
             }
-            story.answers(story.tcp(TARGET, CLIENT, RST)); // must not count as an early reset, because the flow is old
+            // An RST counts as a failure of the target only in a flow's first second, so this RST must not be counted.
+            story.answers(story.tcp(TARGET, CLIENT, RST));
         });
     }
 

@@ -26,7 +26,10 @@ final class FragmentationRows {
     /** The payload of an IPv6 fragment of the minimum MTU. */
     private static final int IPV6_PIECE = 1280 - 40 - 8;
 
-    /** The size of the mark at the start of skb->cb. */
+    /**
+     * The size of the marker at the start of skb->cb, by which the data path recognizes a packet that it is
+     * fragmenting.
+     */
     private static final int MARK_BYTES = 8;
 
     private FragmentationRows() {}
@@ -250,10 +253,11 @@ final class FragmentationRows {
     }
 
     /**
-     * Sends a packet that must be split into this many fragments, and lets {@code check} state the result of each.
+     * Sends a packet that must be split into {@code fragments} fragments. Calls {@code check} to verify each fragment.
      *
-     * <p>The data path injects the packet at ingress again, and a clone of it for each further fragment.
-     * BPF_PROG_TEST_RUN does not run the program for those, so this method does, with the same skb->cb.
+     * <p>To fragment a packet, the data path injects a copy at ingress for each fragment. BPF_PROG_TEST_RUN does not
+     * run the program on injected packets, so this method passes each copy to the program itself, with the same
+     * skb->cb.
      */
     static void split(Story story, Side side, Packet packet, int fragments, ObjIntConsumer<Step> check) {
         DataPath path = story.path();

@@ -25,7 +25,9 @@ import java.util.stream.IntStream;
 /** Test cases for TCP handshakes, from the first SYN until the flow is established. */
 final class HandshakeRows {
 
-    /** How far an acknowledgment may be ahead of the target's first sequence number. */
+    /**
+     * The maximum distance between the target's initial sequence number and an ACK number that completes the handshake.
+     */
     private static final int WINDOW = 65536;
 
     private HandshakeRows() {}

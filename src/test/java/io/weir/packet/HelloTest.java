@@ -45,7 +45,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_hello_can_be_split_at_any_byte_and_arrive_in_either_order() {
+    void a_client_hello_can_be_split_at_any_byte_and_its_two_parts_can_arrive_in_either_order() {
         times(1, random -> {
             for (byte[] hello : List.of(
                     ClientHello.ofLength(1800),
@@ -61,7 +61,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_proxy_header_can_be_split_at_any_byte_and_arrive_in_either_order() {
+    void a_proxy_header_can_be_split_at_any_byte_and_its_two_parts_can_arrive_in_either_order() {
         times(1, random -> {
             for (byte[] header : List.of(ProxyHeader.v1(), ProxyHeader.v2(20))) {
                 byte[] stream = ClientHello.join(header, ClientHello.of(Tenants.NAME));
@@ -309,7 +309,8 @@ class HelloTest extends SurroundedTest {
                 } else if (random.nextBoolean()) {
                     conversation.targetRepeats();
                 } else {
-                    double seconds = 0.35 * (1 << random.nextInt(6)); // the total pause is never close to a timeout
+                    // Pause for a multiple of 0.35 s, so that the sum of the pauses is never close to a timeout.
+                    double seconds = 0.35 * (1 << random.nextInt(6));
                     if (seconds < left) {
                         left -= seconds;
                         conversation.later(seconds);
@@ -401,7 +402,7 @@ class HelloTest extends SurroundedTest {
         return bytes;
     }
 
-    /** Splits the bytes into three parts, adds up to three more parts, and shuffles them. */
+    /** Splits the bytes into three parts, adds up to three duplicate or overlapping parts, and shuffles all parts. */
     private static List<Part> shuffled(Random random, byte[] bytes) {
         Part middle = anyPart(random, bytes);
         List<Part> parts =

@@ -150,8 +150,9 @@ final class Hellos {
     }
 
     /**
-     * Backdates the data path's record of when a target last declined SACK. At the tests' {@link Setup#HZ}, the jiffies
-     * of one day overflow 32 bits. This method truncates the length of a day to 32 bits, as the data path does.
+     * Simulates that days have passed since a target last declined SACK. With the tests' high {@link Setup#HZ}, the
+     * number of jiffies in a day overflows 32 bits. The data path truncates that number to 32 bits, so this method does
+     * the same.
      */
     void ageSackByDays(double days) {
         Field seen = HelloLayouts.TARGET_OPTIONS.field("sack_seen");

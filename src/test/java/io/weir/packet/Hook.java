@@ -5,7 +5,10 @@ public enum Hook {
     /** The XDP hook. After XDP_PASS, a packet continues to TC ingress ({@link #INGRESS}). */
     XDP(2, 1),
     INGRESS(-1, 2),
-    /** TC egress, which sees the replies of this host's network stack. Its tests send client packets to TC ingress. */
+    /**
+     * TC egress, which sees the replies of this host's network stack. When this hook is tested, the clients' packets
+     * are sent to TC ingress.
+     */
     EGRESS(-1, 2);
 
     private static final int XDP_TX = 3;

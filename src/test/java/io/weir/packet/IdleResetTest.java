@@ -43,7 +43,10 @@ class IdleResetTest extends SurroundedTest {
 
     private static final int TIMEOUT = 50;
 
-    /** A flow's timestamp can be a second old when its last packet arrives, so the reset waits a second longer. */
+    /**
+     * The idle time after which the reset is due. A flow's timestamp is updated at most once per second, so the data
+     * path waits one second longer than the timeout.
+     */
     private static final double DUE = TIMEOUT + 1.1;
 
     private static final int TIMED_OUT = FlowAbi.FLOW_DELETED | FlowAbi.FLOW_TIMED_OUT;
@@ -157,7 +160,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void a_connection_is_reset_even_if_its_timeout_exceeds_the_retention_of_idle_flows() {
+    void a_connection_is_reset_even_if_its_timeout_is_longer_than_idle_flows_are_normally_kept() {
         run(Family.V4, story -> {
             int timeout = Setup.TCP_MEMORY_SECONDS + 100;
             story.pool(resetting(timeout));

@@ -32,10 +32,15 @@ import java.util.stream.Stream;
 /** Writes a {@link Setup} into the maps. */
 final class Installation implements AutoCloseable {
 
-    /** The minimum number of slots that a group's Maglev table needs in order to have a list of the group's targets. */
+    /**
+     * A list of a group's targets is stored with the group's Maglev table only if the table has at least this many
+     * slots.
+     */
     private static final int LISTED = 64;
 
-    /** The map entries reserved per Maglev table. This leaves enough room for a list of all targets with each table. */
+    /**
+     * The number of map entries reserved for each group. They hold the group's Maglev table and its list of targets.
+     */
     private static final int ROOM = 1024;
 
     private final BpfObjects objects;
@@ -344,7 +349,10 @@ final class Installation implements AutoCloseable {
         }
     }
 
-    /** Adds an entry that the next write removes by its key. Searching a large hash map for its keys is slow. */
+    /**
+     * Adds a map entry, and remembers its key so that the entry can be deleted when the next configuration is written.
+     * Finding the keys by iterating over a large hash map would be slow.
+     */
     private void putUntilNextWrite(BpfMap map, MemorySegment key, MemorySegment value) {
         map.update(key, value);
         MemorySegment copy = Arena.ofAuto().allocate(key.byteSize(), 8).copyFrom(key);

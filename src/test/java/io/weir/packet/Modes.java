@@ -86,9 +86,9 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
                             NodeAbi.Settings.ROUTE_INTERFACE,
                             surroundings.index(Side.NARROW))
                     .forEach((field, value) -> settings.writeInt(0, field.offset(), value));
-            for (int word = 0;
-                    word < NodeAbi.Settings.NO_VIPS.count();
-                    word++) { // clear the filter of non-VIP addresses, or it could reject the NAT source addresses
+            // Clear the filter with which the data path skips packets that are not for a VIP. Otherwise it could skip
+            // the replies to the NAT source addresses.
+            for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
                 settings.writeInt(0, NodeAbi.Settings.NO_VIPS.offset() + 4L * word, 0);
             }
             List.of(MapShape.SERVICES, MapShape.RANGES).forEach(name -> listeners(objects.map(name), numbers, arena));

@@ -14,7 +14,10 @@ import java.util.Map;
  */
 final class OfferRows {
 
-    /** The options in the SYN-ACK that Linux sends with a SYN cookie, if the SYN had no timestamps. */
+    /**
+     * The TCP options in the SYN-ACK of a Linux server that uses SYN cookies. If the SYN had no timestamps, that
+     * SYN-ACK has only the MSS option.
+     */
     private static final SynOptions BY_COOKIE = new SynOptions(1460, false, ABSENT);
 
     private OfferRows() {}

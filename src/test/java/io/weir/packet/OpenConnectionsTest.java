@@ -141,7 +141,10 @@ class OpenConnectionsTest extends SurroundedTest {
         });
     }
 
-    /** As in the previous test, the third proxy has no slot in the target's counters. */
+    /**
+     * A target's counters have room for only two proxies. The test uses three proxies, so that it also covers the hash
+     * map that holds the counts of any further proxy.
+     */
     @ParameterizedTest
     @EnumSource(names = {"XDP", "INGRESS"})
     void proxies_that_share_a_target_count_handshakes_and_errors_separately(Hook hook) {

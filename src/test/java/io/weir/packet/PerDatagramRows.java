@@ -98,7 +98,8 @@ final class PerDatagramRows {
                     List<Role> reached = new ArrayList<>();
                     for (int i = 0; i < 300; i++) {
                         reached.add(socket.sends(socket.datagram()));
-                        // The light target's record is then always due for renewal, and the other target's rarely.
+                        // A datagram takes the slow path if its target's record is 0.25 s old. With this pause, that is
+                        // usually true for the target with the low weight, and rarely for the other target.
                         socket.story().later(0.04);
                     }
                     assertThat(Collections.frequency(reached, OTHER_TARGET)).isBetween(27, 33);
@@ -179,7 +180,10 @@ final class PerDatagramRows {
                 }));
     }
 
-    /** Each row begins with datagrams of CLIENT, which turn on the fast path of XDP and cache the next hops. */
+    /**
+     * Test cases for datagrams from different clients. Each case first sends datagrams from CLIENT, to enable the XDP
+     * fast path and to cache the next hops.
+     */
     private static List<Row> clients(Mode mode) {
         return List.of(
                 row(mode, "a denied client's datagram is dropped, and does not advance round robin", socket -> {
@@ -223,7 +227,10 @@ final class PerDatagramRows {
                 }));
     }
 
-    /** Datagrams that need special handling. Each row first sends an ordinary datagram, which enables the XDP fast path. */
+    /**
+     * Test cases for datagrams that need special handling. Each case first sends an ordinary datagram, to enable the
+     * XDP fast path.
+     */
     private static List<Row> exceptions() {
         return List.of(
                 row(Mode.DIRECT, "a datagram from another server of the VIP is not balanced again", socket -> {
@@ -489,7 +496,8 @@ final class PerDatagramRows {
                             .frame();
                     for (int i = 0; i < 4; i++) {
                         story.client(datagram).sentTo(NARROW_TARGET, datagram, first);
-                        story.later(0.2); // at XDP, the fast path and the pipeline then take turns
+                        // With this pause, datagrams at XDP alternate between the fast path and the slow path.
+                        story.later(0.2);
                     }
                 }),
                 row(Mode.FULL_NAT, "targets of the other family rotate, and their answers return", socket -> {

@@ -130,7 +130,10 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
         });
     }
 
-    /** Clears the load balancing state that the data path can read with the {@code next} options. */
+    /**
+     * Clears load balancing state before the options change to {@code next}. Skips the maps that the data path does not
+     * read with those options.
+     */
     static void forget(BpfObjects objects, Pooling next) {
         DataPath.deleteAll(objects.map(MapShape.PERSISTENCE));
         if (next.equals(NONE)) {

@@ -26,9 +26,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Test cases for guard probes. A guard probe is an empty SYN-ACK that tests whether the target still has a connection.
- * The data path sends one in place of a client's packet if the target may have closed its socket. Otherwise that packet
- * could open a new connection on the target, without a PROXY header.
+ * Test cases for guard probes. If the target may have closed its socket, a client's packet could open a new connection
+ * there, without a PROXY header. So the data path sends a guard probe instead of the client's packet. The probe is an
+ * empty SYN-ACK that tests whether the target still has the connection.
  */
 final class ProxyGuardRows {
 

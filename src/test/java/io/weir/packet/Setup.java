@@ -48,8 +48,8 @@ public record Setup(
         List<SniRoute> names) {
 
     /**
-     * Jiffies per second. The kernel's real jiffies advance far more slowly, so almost no time passes for the data path
-     * while a test runs. Tests age flows explicitly instead.
+     * The number of jiffies per second that the tests configure in the data path. The kernel's real rate is far lower,
+     * so the data path's clock almost stands still during a test. Tests age flows explicitly instead.
      */
     public static final int HZ = 1_000_000;
 

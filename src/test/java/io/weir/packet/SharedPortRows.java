@@ -141,7 +141,8 @@ final class SharedPortRows {
                                             .sent(story.forwarded(ack));
                                     Packet reset = story.tcp(OTHER_CLIENT, VIP, RST);
                                     story.client(reset)
-                                            // The RST frees OTHER_CLIENT's hash slot, which precedes CLIENT's.
+                                            // The RST frees OTHER_CLIENT's slot in the hash bucket. The lookups below
+                                            // must still find CLIENT's flow, which is in a later slot.
                                             .sent(story.forwarded(reset));
                                     story.client(story.tcp(CLIENT, OTHER_VIP, ACK))
                                             .dropped(Reason.REPLY_TAKEN);

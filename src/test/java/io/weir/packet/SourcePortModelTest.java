@@ -253,8 +253,9 @@ class SourcePortModelTest extends SurroundedTest {
         }
 
         /**
-         * Advances the clock by 0.3 s. The pauses must add up to so little time that no handshake times out. A reset
-         * connection must also stay closed, but a packet that arrives a second after the RST would reopen it.
+         * Advances the clock by 0.3 s, which is short enough that no handshake times out during the test. Does nothing
+         * while a source port belongs to a closed connection, because a packet that arrives a second after the RST
+         * would reopen that connection.
          */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {

@@ -35,7 +35,7 @@ class SourcePortRaceTest extends SurroundedTest {
     /** An input frame and the expected output frame. */
     private record Segment(Side side, byte[] frame, byte[] sent) {}
 
-    /** The frames of a connection with one source port. They are built once, because all rounds use the same few. */
+    /** The frames of a connection with one NAT source port. They are built once per port and reused in every round. */
     private record Connection(Translated translated, Segment synAck, Segment ack, Segment reply, Segment reset) {
 
         static Connection of(Translated ends) {

@@ -124,7 +124,9 @@ final class SourcePortRows {
                             for (int port = 1; port <= 7; port++) {
                                 begin(any.fromPort(port), CLIENT_ISN);
                                 if (port == 3) {
-                                    // The random search may miss the last free ports, and then needs an old flow.
+                                    // The random search for a NAT source port may miss the last free ports, and must
+                                    // then take the port of an old flow. Age the first three flows, so that old flows
+                                    // exist.
                                     story.later(3);
                                 }
                             }

@@ -83,7 +83,10 @@ final class SpareObjects {
         }
     }
 
-    /** The elements of an array that tests can change. Zeroing a large array completely takes longer than most tests. */
+    /**
+     * Returns the indices of the array elements that tests can change. Only these elements are cleared, because zeroing
+     * a whole large array takes longer than most tests.
+     */
     private static IntStream usedIndices(BpfMap array) {
         return switch (array.name()) {
             case MapShape.TARGETS, MapShape.TARGET_COUNTERS, MapShape.TARGET_LIMITS -> IntStream.range(0, TARGETS);

@@ -43,7 +43,7 @@ public final class Step {
         this.done = done;
     }
 
-    /** Expects one counter of the target to increase by one. Expected changes that cancel out are ignored. */
+    /** Expects one counter of the target to increase by one. The expected changes of a counter are added up. */
     public Step counting(Role target, Count count) {
         return counting(target, count, 1);
     }

@@ -171,7 +171,9 @@ public final class Story {
     public Step at(Hook where, Side side, byte[] frame, int segment) {
         finish();
         DataPath.Outcome outcome = path.run(where, side, frame, segment);
-        if (binds) { // a time-based SYN cookie can make the TCP checksum zero, so normalize 0xffff to 0x0000
+        // SNI routing uses SYN cookies, which depend on the time, so any TCP checksum can happen to be zero. XDP writes
+        // a zero checksum as 0xffff, so normalize that value to 0x0000.
+        if (binds) {
             byte[] usual = Transport.Tcp.withUsualZero(outcome.frame());
             outcome = new DataPath.Outcome(outcome.verdict(), usual, outcome.changed());
         }

@@ -19,7 +19,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Test cases for ARP and neighbour discovery while another host has an address of this host, that of OWN_TARGET. */
+/**
+ * Test cases for ARP and neighbour discovery when two hosts claim the same IP address, as two VRRP masters do. This
+ * host and the other host both have the address of OWN_TARGET.
+ */
 final class TwoMastersRows {
 
     private static final Mac OTHER_MASTER = THIRD_TARGET.mac();
@@ -126,7 +129,10 @@ final class TwoMastersRows {
                         .withHops(255));
     }
 
-    /** Returns a row in which a neighbour solicitation still passes after another host has sent this packet. */
+    /**
+     * Returns a test case in which another host sends the given packet. The data path must ignore the packet, so a
+     * later neighbour solicitation must still pass.
+     */
     private static Row ignored(String sentence, Function<Link, Packet> packet) {
         return rows(sentence, link -> {
                     link.passes(packet.apply(link)
@@ -148,7 +154,10 @@ final class TwoMastersRows {
         return rows(sentence, steps);
     }
 
-    /** Returns a row for each family, because ARP and ICMPv6 pass with different reasons. */
+    /**
+     * Returns a separate test case for each address family, because the data path counts different reason codes for ARP
+     * and for ICMPv6.
+     */
     private static List<Row> rows(String sentence, Consumer<Link> steps, Reason... drops) {
         return Stream.of(Family.values())
                 .map(family -> Row.of(sentence + (family == Family.V4 ? " (ARP)" : " (neighbour discovery)"), story -> {
@@ -200,7 +209,7 @@ final class TwoMastersRows {
             return message(false, everyone(), neighbour.mac(), neighbour, OWN_TARGET);
         }
 
-        /** Returns a request without a source address. */
+        /** Returns an ARP probe or a neighbour solicitation with an unspecified source address. */
         byte[] probe(Role neighbour) {
             if (story.v4()) {
                 return ByteBuffer.wrap(request(neighbour)).putInt(28, 0).array();
@@ -215,7 +224,10 @@ final class TwoMastersRows {
             return message(true, everyone(), from, OWN_TARGET, OWN_TARGET);
         }
 
-        /** Returns a request for the address of {@code subject}, or an answer that names its MAC address. */
+        /**
+         * Builds an ARP or neighbour discovery message. A request asks for the MAC address of {@code subject}, and an
+         * answer supplies it.
+         */
         byte[] message(boolean isAnswer, Mac to, Mac from, Role sender, Role subject) {
             if (story.v4()) {
                 return ByteBuffer.allocate(42)

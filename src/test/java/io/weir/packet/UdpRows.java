@@ -103,7 +103,9 @@ final class UdpRows {
                         .everywhere()
                         .counting(Reason.TABLE_FULL),
                 Row.of("UDP flows get half of the table, and the rest is for TCP", story -> {
-                            story.node(setup -> setup.withHighWatermark(3)); // the table holds four flows
+                            // The high watermark is 3/4 of the flow table's capacity, so this simulates a table for
+                            // four flows.
+                            story.node(setup -> setup.withHighWatermark(3));
                             confirm(story, 5000);
                             confirm(story, 5001);
                             Packet third = asked(story, 5002);

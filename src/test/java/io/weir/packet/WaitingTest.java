@@ -159,7 +159,10 @@ class WaitingTest extends SurroundedTest {
         return pieces.get(index).frame();
     }
 
-    /** A fragment waits by circling between a pair of interfaces. This method simulates one round trip. */
+    /**
+     * Simulates one round trip of a queued packet. The data path queues a packet by sending it in a loop between two
+     * interfaces.
+     */
     private static TestRun.Result round(Story story, TestRun.Result before) {
         TestRun.Result after = poll(story, before);
         assertThat(after.action()).isEqualTo(SENT);

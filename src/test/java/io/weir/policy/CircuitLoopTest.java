@@ -104,8 +104,8 @@ class CircuitLoopTest {
                 loop.run(behavior, seconds);
                 assertThat(loop.circuit).as("%s", behavior).isNotInstanceOf(Closed.class);
 
-                // Wait 30 s for late errors, 30 s for the reset timeout, 21 s for the trial traffic to ramp up, and 31
-                // s for the trial's results.
+                // Wait 30 s for late errors, 30 s for the reset timeout, 21 s for the trial traffic to ramp up, and
+                // 31 s for the trial's results.
                 loop.run(Behavior.GOOD, 30 + 30 + 21 + 31);
 
                 assertThat(loop.circuit).as("%s", behavior).isInstanceOf(Closed.class);

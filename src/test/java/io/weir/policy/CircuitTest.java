@@ -171,9 +171,9 @@ class CircuitTest {
     }
 
     /**
-     * Returns a circuit breaker at time 0, in a state named in the transition table. SETTLED, WAITED and the default
-     * case have been half-open for 100 seconds. In SETTLED, all 3 trial connections have succeeded. In WAITED, they
-     * have started but have no result yet.
+     * Returns a circuit breaker at time 0, in the state with the given name from the transition table. For SETTLED,
+     * WAITED and any name without its own case, the breaker has been half-open for 100 seconds. In SETTLED, all 3 trial
+     * connections have succeeded. In WAITED, they have started but have no result yet.
      */
     private static Circuit state(String name) {
         long longAgo = -100_000;

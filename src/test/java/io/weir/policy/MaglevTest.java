@@ -89,7 +89,10 @@ class MaglevTest {
         assertThat(moved(before, after, count / 2)).isLessThan(0.02);
     }
 
-    /** A weight change requires some slots to move to another target. At most another 10 % of the table may move. */
+    /**
+     * A weight change forces a minimum number of slots to move to another target. The slots that move beyond this
+     * minimum must not exceed 10 % of the table.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"50 30 20 > 50 25 25", "50 50 > 60 40", "25 25 25 25 > 25 25 49 1", "1 99 > 50 50"})
     void a_weight_change_moves_close_to_the_minimum_number_of_slots(String change) {

@@ -70,7 +70,7 @@ class WeightsTest {
             50-u 50-d        | 0 0      | unhealthy: connection refused; no target is left, clients are refused; drained; no target is left, clients are refused
             50-u 50-h10      | 0 100    | unhealthy: connection refused; all targets failed: original weights (circuit half-open)
             """)
-    void in_reject_mode_failed_targets_get_nothing_even_if_all_have_failed(
+    void in_reject_mode_failed_targets_get_no_traffic_even_if_all_targets_have_failed(
             String candidates, String weights, String reasons) {
         List<Effective> effective = Weights.effective(candidates(candidates), WhenNoTarget.REJECT);
         assertThat(effective.stream().map(each -> String.valueOf(each.weight())))

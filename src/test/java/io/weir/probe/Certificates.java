@@ -17,7 +17,7 @@ public record Certificates(SSLContext server, SSLContext client) {
     /** @param names the subject alternative names, such as {@code dns:web.example,ip:127.0.0.1} */
     public static Certificates selfSigned(Path directory, String names) throws Exception {
         Path file = directory.resolve("store.p12");
-        // Not keytool, which needs seconds to start and to derive its keys from the password.
+        // Use openssl, because keytool needs seconds to start and to derive its keys from the password.
         Run.shell("""
                 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=test \
                 -addext subjectAltName=%1$s -keyout '%2$s.key' -out '%2$s.crt'

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks against fake databases that answer as the real ones do. */
+/** Runs health checks against fake database servers that answer as the real servers do. */
 class DatabaseChecksTest {
 
     private static final String MYSQL_GREETING = (char) 10 + "8.4.0\0";

@@ -35,7 +35,7 @@ class DnsCacheFileTest {
     }
 
     @Test
-    void a_missing_file_has_no_names() {
+    void a_missing_dns_cache_file_is_read_as_empty() {
         assertThat(new DnsCacheFile(directory.resolve("absent")).read()).isEmpty();
     }
 

@@ -252,7 +252,7 @@ class HealthChecksTest {
     }
 
     @Test
-    void type_none_checks_always_pass() {
+    void a_check_of_type_none_always_passes() {
         assertPassed(
                 checks.run(new Probe(closedPort(), check(Type.NONE, "/", Optional.empty(), Optional.empty()))),
                 "not checked");

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** The prober with its own thread and clock, against servers on the loopback interface. */
+/** Tests the health prober with its real thread and clock, against servers on the loopback interface. */
 class HealthProberLoopbackTest {
 
     private final BlockingQueue<Status> reported = new LinkedBlockingQueue<>();

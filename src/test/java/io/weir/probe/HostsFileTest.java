@@ -68,7 +68,7 @@ class HostsFileTest {
     }
 
     @Test
-    void a_change_applies_to_the_next_lookup() throws IOException {
+    void a_change_of_the_hosts_file_applies_to_the_next_lookup() throws IOException {
         FileTime earlier = FileTime.from(Instant.now().minusSeconds(100));
         Files.setLastModifiedTime(path, earlier);
         assertThat(file.addresses("web")).hasToString("[10.0.0.1]");

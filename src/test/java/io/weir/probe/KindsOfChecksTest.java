@@ -26,7 +26,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Each kind of check against fake servers on the loopback interface. {@code RealServersTest} uses real servers. */
+/**
+ * Runs each kind of health check against fake servers on the loopback interface. {@code RealServersTest} uses real
+ * servers.
+ */
 class KindsOfChecksTest {
 
     private List<String> program = List.of();

@@ -51,13 +51,13 @@ class ProcessReaperTest {
     }
 
     @Test
-    void a_timeout_kills_all_children() throws Exception {
+    void a_timeout_kills_all_children_of_the_check_program() throws Exception {
         assertThat(start(2000).get()).isInstanceOf(CheckResult.Failed.class);
         awaitEnd(children);
     }
 
     @Test
-    void a_node_that_stops_kills_all_children_and_records_no_failure() throws Exception {
+    void stopping_the_node_kills_all_children_of_the_check_program_and_records_no_failure() throws Exception {
         CompletableFuture<CheckResult> result = start(20_000);
         checks.close();
         awaitEnd(children);

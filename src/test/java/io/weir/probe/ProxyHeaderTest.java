@@ -30,8 +30,8 @@ class ProxyHeaderTest {
 
     @ParameterizedTest
     @CsvSource({"127.0.0.1, 4, 11000c", "::1, 6, 210024"})
-    void a_check_sends_a_header_with_the_addresses_of_its_own_connection(String address, int family, String kind)
-            throws Exception {
+    void a_health_check_sends_a_proxy_protocol_header_with_the_addresses_of_its_own_connection(
+            String address, int family, String kind) throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral(address));
                 HealthChecks checks = new HealthChecks()) {
             Probe probe = new Probe(Endpoint.of(address, server.getLocalPort()), HealthCheck.DEFAULT);
@@ -72,7 +72,7 @@ class ProxyHeaderTest {
     }
 
     @Test
-    void a_target_inherits_the_proxy_protocol_setting_of_the_proxy_health_check() {
+    void a_targets_health_check_inherits_the_proxy_protocol_key_from_the_health_check_of_its_proxy() {
         HealthCheck check = ConfigFile.parse("""
                 {:proxies [{:name "web" :listen {:port 80} :health-check {:proxy-protocol false}
                             :default-target {:ip "10.0.0.1" :port 8080 :health-check {:expected-codes [200]}}}]}

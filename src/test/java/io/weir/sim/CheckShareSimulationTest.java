@@ -46,7 +46,8 @@ class CheckShareSimulationTest {
             assertThat(cluster.nodes()).noneMatch(node -> node.engine().serves(target));
 
             cluster.plan().fail(target, false);
-            cluster.world().run(DETECTED_MS + 11_000); // allows for the circuit breaker and slow start
+            // The extra 11 s let the target's circuit breaker close and its slow start finish.
+            cluster.world().run(DETECTED_MS + 11_000);
             assertThat(cluster.nodes()).allMatch(node -> node.isHealthy(target));
         });
     }
@@ -128,7 +129,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_failure_that_an_operator_broadcast_stays_in_effect_after_the_sending_node_dies() {
+    void a_target_failure_announced_by_an_operator_stays_in_effect_after_the_sending_node_dies() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             ProxyTarget target = cluster.anyTarget();
@@ -168,7 +169,7 @@ class CheckShareSimulationTest {
     }
 
     @Test
-    void a_node_with_different_targets_gets_no_share_of_the_checks() {
+    void a_node_with_a_different_target_list_takes_no_part_in_sharing_health_checks() {
         Seed.times(50, random -> {
             FactCluster cluster = cluster(random, 4);
             NodeId other = cluster.anyNode();

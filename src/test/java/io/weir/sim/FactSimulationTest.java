@@ -143,7 +143,9 @@ class FactSimulationTest {
             cluster.plan().flip(witness, target);
             cluster.world().run(5_000);
 
-            for (int i = 0; i < 50; i++) { // ten seconds, in which the failing node's circuit opens repeatedly
+            // Run for ten seconds. In that time, the circuit breaker opens repeatedly on the node that cannot reach the
+            // target.
+            for (int i = 0; i < 50; i++) {
                 cluster.world().run(200);
                 assertThat(cluster.nodes())
                         .allMatch(node -> node.engine().serves(target) == (node != cluster.node(witness)));

@@ -86,7 +86,7 @@ class AccessLogWriterTest {
     }
 
     @Test
-    void a_deleted_directory_is_recreated() throws Exception {
+    void a_deleted_log_directory_is_recreated() throws Exception {
         Path path = directory.resolve("logs/access.log");
         AccessLogWriter writer = writer(path);
         tell(1);

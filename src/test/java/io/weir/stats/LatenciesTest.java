@@ -17,7 +17,7 @@ class LatenciesTest {
     }
 
     @Test
-    void handshake_buckets_are_cumulative_and_include_their_bound() {
+    void handshake_histogram_buckets_are_cumulative_and_include_their_upper_bound() {
         opened(100);
         opened(101);
         opened(2_000_000);
@@ -42,7 +42,7 @@ class LatenciesTest {
     }
 
     @Test
-    void removed_targets_are_forgotten() {
+    void the_latencies_of_removed_targets_are_discarded() {
         opened(100);
         latencies.keep(Set.of(Events.TARGET));
         assertThat(latencies.all()).containsOnlyKeys(Events.TARGET);

@@ -216,7 +216,10 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         }
     }
 
-    /** A node that refuses to start must name the faulty file, and must start once the file is repaired. */
+    /**
+     * Starts a node that has the faulty file {@code cause}. If the node refuses to start, its error must name the file,
+     * and the node must start after {@code repair} has run.
+     */
     private void startOrRefuse(Node node, Path cause, Runnable repair) {
         node.start();
         Optional<Program.End> refusal = node.awaitStartOrEnd();

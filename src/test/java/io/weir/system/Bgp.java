@@ -68,7 +68,10 @@ final class Bgp implements Steering {
         return new Address(Address.SOURCES, 0).network(family);
     }
 
-    /** The router learns the VIPs in the front network, and the source networks where the servers are. */
+    /**
+     * Returns the networks in which the nodes have BGP sessions with the router. VIPs are announced in the front
+     * network. NAT source networks are announced in the back network, where the servers are.
+     */
     private List<Integer> sessionNets() {
         return scenario.has(Feature.SOURCE_NETWORKS) ? List.of(Address.FRONT, Address.BACK) : List.of(Address.FRONT);
     }
@@ -130,7 +133,8 @@ final class Bgp implements Steering {
         long vips = scenario.services().stream()
                 .mapToLong(service -> service.families().size())
                 .sum();
-        // In each family, a node announces the source network, and its own address if a proxy uses it.
+        // In each address family, a node announces the NAT source network. If a proxy uses full NAT, the node also
+        // announces its own source address.
         boolean hasFullNat = scenario.services().stream().anyMatch(service -> service.has(Feature.FULL_NAT));
         long sources = scenario.has(Feature.SOURCE_NETWORKS) ? Family.values().length * (hasFullNat ? 2L : 1L) : 0;
         OPERATIONS_SUCCEED.await(CONVERGENCE, () -> {

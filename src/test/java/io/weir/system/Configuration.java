@@ -204,7 +204,8 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
             // There are two ways to serve local clients: the :local-clients key, or lo in the list of interfaces. Each
             // service uses one of them.
             case CLIENTS_ON_NODES -> usesLocalClientsKey(service) ? ":local-clients true" : "";
-            // The key is implied if a VIP's family has no target. Half of the services omit it in that case.
+            // Weir implies :cross-family if a VIP has no target of its own address family. Half of the services rely on
+            // that and omit the key.
             case CROSS_FAMILY ->
                 service.listsVips() && !service.has(HOST_NAMES) && service.number() > 2 ? "" : ":cross-family true";
             case ROUND_ROBIN, LEAST_CONNECTIONS -> ":algorithm :" + feature;

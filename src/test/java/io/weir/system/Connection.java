@@ -117,7 +117,10 @@ final class Connection {
     volatile boolean timedOut;
     volatile boolean wasReset;
 
-    /** When the client began its last complete exchange. The connection's idle time cannot have begun earlier. */
+    /**
+     * The time at which the client began its last complete exchange. It is a lower bound for the start of the
+     * connection's idle period.
+     */
     volatile double lastExchange = NEVER;
 
     /** With {@code :per-datagram}, each answered datagram, recorded as if it were a flow of its own. */
@@ -133,7 +136,10 @@ final class Connection {
     /** Maps the number of each server to the source of the latest datagram that it got from this flow. */
     final Map<Integer, InetSocketAddress> datagramSources = new ConcurrentHashMap<>();
 
-    /** How many of this flow's datagrams the servers have received. It shows in which direction one was lost. */
+    /**
+     * How many of this flow's datagrams the servers have received. If a request gets no answer, this count shows
+     * whether the request or the answer was lost.
+     */
     final AtomicInteger datagramsReceived = new AtomicInteger();
 
     /** Describes any corrupted bytes that were received. Corruption fails the test even during a fault. */

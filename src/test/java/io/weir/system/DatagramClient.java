@@ -60,7 +60,8 @@ final class DatagramClient implements Runnable {
             for (int left = random.nextInt(2) * (spreads ? SPREAD_QUESTIONS : QUESTIONS);
                     left > 0 && !flow.finishing;
                     left--) {
-                // With equal pauses, round robin could give each of several sockets the same server every time.
+                // With :per-datagram, pause for a random time. Sockets that send at a fixed interval could fall into
+                // step with round robin, so that each socket always gets the same server.
                 LockSupport.parkNanos((spreads ? Duration.ofMillis(random.nextInt(40)) : Client.PAUSE).toNanos());
                 int next = ask();
                 if (next != server && !spreads) {
@@ -80,7 +81,10 @@ final class DatagramClient implements Runnable {
         return new DatagramPacket(new byte[LARGEST], LARGEST);
     }
 
-    /** IPv6 fragments cannot be split again, so an IPv6 client sends no large datagrams through a tunnel. */
+    /**
+     * Whether this client sends datagrams that exceed the MTU. An IPv6 client does not do so through a tunnel, because
+     * Weir cannot split IPv6 fragments again to make room for the tunnel header.
+     */
     private boolean sendsLargeDatagrams() {
         Service service = flow.plan.service();
         boolean hasTunnel = service.has(Feature.IPIP) || service.has(Feature.GUE);
@@ -93,8 +97,9 @@ final class DatagramClient implements Runnable {
         byte[] question = new byte[sendsLargeDatagrams() ? random.nextInt(MTU, LARGEST) : 8 + random.nextInt(1000)];
         random.nextBytes(question);
         ByteBuffer.wrap(question).putChar((char) flow.id);
-        // Only the sender may fragment in IPv6. A client on a node sends over the loopback interface, whose MTU is
-        // large, so its socket reports one ICMP error before the kernel knows the path MTU.
+        // In IPv6, only the sender may fragment. A client on a node sends over the loopback interface, whose MTU is
+        // large, so its first large datagram is not fragmented and causes an ICMP error. The socket reports that error
+        // once. After that, the kernel knows the path MTU.
         boolean mayLearnMtu = isOnNode && sendsLargeDatagrams() && flow.plan.family() == Address.Family.V6;
         int receivedBefore = flow.datagramsReceived.get();
         for (int tries = flow.plan.isDenied() ? 1 : TRIES; ; tries--) {

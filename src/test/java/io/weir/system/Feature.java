@@ -112,12 +112,15 @@ enum Feature {
     PER_DATAGRAM(Kind.NEWER_OPTION, ":per-datagram true"),
     RESET_IDLE(Kind.NEWER_OPTION, ":on-idle :reset"),
     /**
-     * Datagrams exceed the MTU, so their senders fragment them, in IPv4 without DF. Weir must split those fragments
-     * again for a tunnel or for IPv6.
+     * Datagrams exceed the MTU, so their senders fragment them. IPv4 fragments have no DF flag. Weir must split the
+     * fragments again if a tunnel header or the translation to IPv6 makes them too large.
      */
     LARGE_DATAGRAMS(Kind.NEWER_OPTION),
 
-    /** BGP routes the nodes' source addresses, so connections in full NAT must survive the node that opened them. */
+    /**
+     * The nodes announce their NAT source addresses with BGP. A full NAT connection must then survive the failure of
+     * the node that opened it.
+     */
     SOURCE_NETWORKS(Kind.NEWER_SITE);
 
     /**

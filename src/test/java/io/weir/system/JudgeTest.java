@@ -52,7 +52,7 @@ class JudgeTest {
 
     @ParameterizedTest(name = "answers from {0} servers")
     @CsvSource({"1, true", "2, true", "3, false"})
-    void the_datagrams_of_one_socket_must_reach_every_server(int servers, boolean isViolation) {
+    void in_per_datagram_mode_the_datagrams_of_one_socket_must_reach_every_server(int servers, boolean isViolation) {
         Connection flow = add(Feature.PER_DATAGRAM, Kind.UDP);
         for (int i = 0; i < DatagramClient.SPREAD_QUESTIONS; i++) {
             flow.datagramSources.put(i % servers, flow.peer.orElseThrow());

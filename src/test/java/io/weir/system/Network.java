@@ -60,8 +60,9 @@ final class Network {
         clients = lab.host("clients");
         connectClients();
         nets().forEach(net -> plug(router, "router", "eth" + net, Address.router(net)));
-        // Make ECMP hash on addresses, protocol and ports (policy 3). Policy 1 would use the sending socket's hash,
-        // which survives a veth. That hash changes with each retransmission, so a connection would change nodes.
+        // Make ECMP hash on addresses, protocol and ports (policy 3). Policy 1 would reuse the hash that the sending
+        // socket stored in the packet, because a veth preserves that hash. The socket picks a new hash for each
+        // retransmission, so a connection would move between nodes.
         router.run("sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1"
                 + " net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"
                 + " net.ipv6.fib_multipath_hash_policy=3 net.ipv6.fib_multipath_hash_fields=0x37");
@@ -140,7 +141,10 @@ final class Network {
         return link;
     }
 
-    /** Makes the hosts of one side ask for MAC addresses again, as when their neighbour entries expire. */
+    /**
+     * Flushes the neighbour tables, as if their entries had expired. Affects the servers if {@code ofServers} is true,
+     * and otherwise the router and the client in the servers' network.
+     */
     void flushNeighbourTables(boolean ofServers) {
         (ofServers ? servers : List.of(router, neighbour)).forEach(host -> host.run("ip neighbour flush all"));
     }

@@ -112,8 +112,8 @@ record NodeEvents(Site site, History history) {
     }
 
     /**
-     * Whether a connection's client, server or source address belongs to a node's host. An address in a source network
-     * does not.
+     * Whether a connection's client, server or NAT source address belongs to a node's host. A NAT source address from
+     * {@code :source-networks} belongs to no host, because BGP can route it to any node.
      */
     private boolean dependsOn(Node node, Connection connection) {
         Connection.Plan plan = connection.plan;
@@ -144,7 +144,9 @@ record NodeEvents(Site site, History history) {
             Node second = vrrp.backup();
             vrrp.claim(second);
             history.log(second + " takes the VIPs too");
-            // Only one side asks, because hosts that all receive the same two answers would all choose the same master.
+            // Flush the neighbour tables of either the clients' side or the servers' side, so that the two sides can
+            // end up using different masters. If all hosts asked again, they would all get the same two answers and
+            // choose the same master.
             site.network.flushNeighbourTables(site.scenario.seed() % 2 == 0);
             resolve = () -> vrrp.yieldTo(second);
         }

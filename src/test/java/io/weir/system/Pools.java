@@ -13,8 +13,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Waits until the nodes report that a server is out of use or back in use. Until that report or a deadline, the test
- * tolerates failed connections. After it, the test's connections verify that the report was true.
+ * Waits until the nodes report that a server is out of use or back in use. While it waits, up to a deadline, the test
+ * tolerates failed connections. Afterwards, the test's connections verify that the nodes' report was true.
  */
 record Pools(Site site) {
 

@@ -55,7 +55,10 @@ record Scenario(
         return new Scenario(seed, features, events, services, false).withAccidents();
     }
 
-    /** These options are chosen last and add no other feature, so the scenario is otherwise the same without them. */
+    /**
+     * Adds random options that the last release does not support. They are chosen last and pull in no other feature, so
+     * omitting them leaves the rest of the scenario unchanged.
+     */
     private static Service withNewerOptions(Service service, Random random, long seed) {
         Set<Feature> own = EnumSet.copyOf(service.features());
         for (Feature option : Kind.NEWER_OPTION.features()) {
@@ -73,7 +76,7 @@ record Scenario(
     /**
      * Inserts "accidents" between the events. An accident is a fault in a file or in a revision (a version of the
      * cluster's shared configuration). Accidents use a separate random generator and add no other feature, so the rest
-     * of the scenario stays the same. Few scenarios use revisions, so those scenarios get more accidents.
+     * of the scenario stays the same. Scenarios that use revisions are rare, so each of them gets more accidents.
      */
     private Scenario withAccidents() {
         Random random = Seed.random(~seed);

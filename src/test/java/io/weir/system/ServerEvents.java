@@ -66,8 +66,8 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // A retry needs a second active server. If server 1 is a backup, only server 0 is active, and retries never go
-        // to a standby backup.
+        // A retry needs a second active server, because it never goes to a standby backup. If server 1 is a backup,
+        // then so is server 2, and only server 0 is active.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }

@@ -159,9 +159,9 @@ record Service(int number, Set<Feature> features) {
     }
 
     /**
-     * Whether the proxy has source addresses of its own. On one switch, the source is normally the VIP. A listener
-     * without a VIP of its targets' family would use the host's address, and its connections would not survive a
-     * failover.
+     * Whether the proxy's configuration lists NAT source addresses. Without a list, a node in the one-switch topology
+     * uses the VIP as the source. If no VIP has the targets' address family, the node would use the host's address
+     * instead, and connections would not survive a failover. A list is therefore needed in that case.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

@@ -28,10 +28,13 @@ final class Trial {
     private static final Duration CALM = Duration.ofMillis(2500);
     private static final Duration CLOSING = Duration.ofSeconds(30);
 
-    /** The longest time from the idle timeout to the reset. */
+    /** The maximum delay between the end of a connection's idle timeout and the RST that Weir then sends. */
     private static final int RESET_DELAY_SEC = 6;
 
-    /** How long to wait for an overdue reset. A takeover restarts the idle time, and the machine may be busy. */
+    /**
+     * How long to wait for Weir to reset an idle connection. The wait allows for a busy machine, and for a failover,
+     * which restarts the connection's idle time.
+     */
     private static final Duration OVERDUE = Duration.ofSeconds(Configuration.IDLE_TIMEOUT_SEC + RESET_DELAY_SEC + 5);
 
     private static final int BURST = 24;

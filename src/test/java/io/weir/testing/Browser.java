@@ -23,7 +23,10 @@ public final class Browser implements AutoCloseable {
     private static final long SHORTEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** Features that prepare Chromium's own user interface, or that create a process or a frame for each page. */
+    /**
+     * The Chromium features that are disabled to save CPU time. They preload parts of the browser's user interface, or
+     * create a process or a frame for each page.
+     */
     private static final List<String> COSTLY_FEATURES = List.of(
             "WebUIOmniboxPopup",
             "WebUIOmniboxAimPopup",
@@ -140,7 +143,7 @@ public final class Browser implements AutoCloseable {
                 throw new AssertionError("waited in vain, " + TIMEOUT.toSeconds() + " s, until " + what
                         + "; the page says: " + text("body") + " " + complaints());
             }
-            // Each poll passes through three processes, so back off.
+            // Poll less often as the wait gets longer. A poll is expensive, because it passes through three processes.
             LockSupport.parkNanos(Math.clamp(waited / 3, SHORTEST_PAUSE_NANOS, LONGEST_PAUSE_NANOS));
         }
     }

@@ -19,7 +19,10 @@ public final class BuiltProgram {
         return wordsOf(ROOT, arguments);
     }
 
-    /** Returns the command line that runs a class of the tests. Weir's class archive shortens its start. */
+    /**
+     * Returns the command line that runs the main method of a test class. The command uses Weir's class data sharing
+     * (CDS) archive, so that the JVM starts faster.
+     */
     public static List<String> wordsOfClass(Class<?> main, String... arguments) {
         List<String> words = words(arguments);
         int classPath = words.indexOf("-cp") + 1;
@@ -42,9 +45,11 @@ public final class BuiltProgram {
         if (Files.isReadable(classes)) {
             words.addAll(List.of("-XX:SharedArchiveFile=" + classes, "-Xlog:aot=off", "-Xlog:cds=off"));
             if (Boolean.getBoolean("weir.quickStart")) {
-                // By default the JVM maps the archive to a random address and rewrites its pointers at each start.
+                // Map the CDS archive at a fixed address. By default, the JVM picks a random address and must rewrite
+                // the archive's pointers at each start.
                 words.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:ArchiveRelocationMode=0"));
-                // Huge pages save page faults, and cost memory. The JVM warns on stdout if the kernel has none.
+                // Huge pages avoid page faults, at the cost of more memory. Turn off the page size log, because the JVM
+                // prints a warning to stdout if the kernel has no huge pages.
                 words.addAll(List.of("-XX:+UseTransparentHugePages", "-Xlog:pagesize=off"));
             }
         }

@@ -4,7 +4,7 @@ import io.weir.model.ControlPlane;
 import io.weir.model.HealthCheck;
 import io.weir.model.Settings;
 
-/** The default settings, but with health checks. */
+/** Provides the default settings with health checks enabled. */
 public final class CheckedSettings {
 
     private CheckedSettings() {}

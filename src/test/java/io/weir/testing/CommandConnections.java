@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * The HTTP connections of a command that runs in the test's JVM. They must end with the command, as they would with its
- * process. The JDK would keep them for the next request to 127.0.0.1, which may be meant for another namespace.
+ * Tracks the HTTP connections of a weir command that runs inside the test's JVM, and closes them when the command ends.
+ * Otherwise the JDK would reuse a connection for the next request to 127.0.0.1, even if that request is meant for
+ * another network namespace.
  */
 final class CommandConnections {
 

@@ -18,12 +18,15 @@ public final class FakeCounts implements DataPathCounts {
     public final Map<Place, Traffic> byProxy = new ConcurrentHashMap<>();
     public final Map<Integer, Map<HelloOutcome, Long>> hellos = new ConcurrentHashMap<>();
 
-    /** Sets a target's counters. It received {@code packets} packets and sent half as many, each of 100 bytes. */
+    /**
+     * Sets a target's counters, as if the target had received {@code packets} packets and sent half as many. Each
+     * packet has 100 bytes.
+     */
     public void put(int index, long active, long packets) {
         targets.put(index, traffic(active, packets));
     }
 
-    /** Sets the counters of a target with one connection, of which only the replies pass through the node. */
+    /** Sets a target's counters, as if the target had one connection and only its replies passed through the node. */
     public void putReplies(int index, long packets) {
         targets.put(index, new Traffic(1, new Volume(0, 0), new Volume(packets, packets * 100)));
     }

@@ -74,7 +74,7 @@ class BtfTest {
     }
 
     @Test
-    void a_damaged_object_is_refused() {
+    void a_damaged_elf_object_is_refused() {
         assertThatThrownBy(() -> Btf.ofObject(new byte[100])).hasMessageContaining("not an ELF");
         assertThatThrownBy(() -> Btf.ofObject(java.util.Arrays.copyOf(elf, 600)))
                 .isInstanceOf(IllegalArgumentException.class);

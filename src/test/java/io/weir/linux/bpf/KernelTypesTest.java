@@ -48,9 +48,13 @@ class KernelTypesTest {
         }
     }
 
-    /** A relocation for a type not in KernelTypes.FILE would silently fail. Only weir_lost loads without that file. */
+    /**
+     * The data path is loaded with a reduced BTF file, {@link KernelTypes#FILE}. A CO-RE relocation for a type that is
+     * missing from the file would fail silently. The program weir_lost is exempt, because it uses the kernel's full
+     * BTF.
+     */
     @Test
-    void the_data_path_has_no_relocations_for_other_kernel_types() throws IOException {
+    void the_data_path_has_relocations_only_for_kernel_types_in_the_reduced_btf() throws IOException {
         assertThat(ObjectFiles.NAMES).doesNotContain("weir_lost");
         StringBuilder sources = new StringBuilder();
         try (Stream<Path> files = Files.walk(Path.of("bpf"))) {

@@ -99,7 +99,7 @@ class LibbpfTest {
     }
 
     @Test
-    void many_entries_are_written_by_one_call() {
+    void many_map_entries_are_written_by_one_batch_call() {
         object.load();
         try (BpfMap shapes = object.map("shapes").loaded()) {
             MemorySegment keys = arena.allocate(JAVA_INT, 500);

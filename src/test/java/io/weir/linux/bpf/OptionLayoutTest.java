@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Compares the offsets in this package with the C headers. */
+/** Compares the struct field offsets that this package hard-codes with the offsets in the C headers. */
 class OptionLayoutTest {
 
     private static final String HEADERS = """
@@ -172,7 +172,10 @@ class OptionLayoutTest {
         }
     }
 
-    /** Adds rows for a class's constants: the struct's size, then each field as "CONSTANT field". */
+    /**
+     * Adds the comparisons for one C struct: first its size, then the offset of each field. An element of
+     * {@code fields} has the form "JAVA_CONSTANT c_field".
+     */
     private static void struct(List<Row> rows, Class<?> type, String struct, String size, String... fields) {
         rows.add(new Row("sizeof(struct " + struct + ")", constant(type, size)));
         for (String field : fields) {

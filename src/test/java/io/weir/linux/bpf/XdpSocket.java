@@ -60,7 +60,7 @@ public final class XdpSocket implements AutoCloseable {
     private static final int DESCRIPTOR_BYTES = 16;
     private static final int DESCRIPTOR_LENGTH = 8;
 
-    /** The maximum number of frames in flight. It is below 256, because a veth device drops frames beyond that. */
+    /** The maximum number of frames in flight. A veth device drops frames if more than 256 are queued. */
     private static final int ENTRIES = 128;
 
     private static final int CHUNK_BYTES = 2048;

@@ -98,7 +98,7 @@ class LockFileTest {
     }
 
     @Test
-    void two_processes_of_this_version_cannot_hold_the_same_lock() throws IOException {
+    void two_processes_cannot_lock_the_same_byte_of_the_current_lock_file() throws IOException {
         file.tryLock(1).orElseThrow().close();
         assertThat(other("0", directory.resolve("pins.lock"), "write", 7)).isEqualTo("locked");
         assertThat(file.tryLock(7)).isEmpty();

@@ -137,7 +137,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void cleanup_of_world_writable_files_skips_files_of_other_users() throws IOException {
+    void tightening_permissions_skips_the_files_of_other_users() throws IOException {
         Path directory = Files.createDirectory(root.resolve("records"));
         Path own = Files.writeString(directory.resolve("own"), "");
         Path theirs = Files.writeString(directory.resolve("theirs"), "");
@@ -153,7 +153,7 @@ class OwnFilesTest {
     }
 
     @Test
-    void cleanup_of_world_writable_directories_skips_sticky_directories() throws IOException {
+    void tightening_permissions_skips_sticky_directories() throws IOException {
         set("rwxrwxrwx", root);
         OwnFiles.close(root);
         assertThat(mode(root)).isEqualTo("rwxr-xr-x");

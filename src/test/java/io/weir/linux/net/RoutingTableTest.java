@@ -53,7 +53,7 @@ class RoutingTableTest {
     }
 
     @Test
-    void only_addresses_of_this_host_are_its_own() throws Exception {
+    void only_addresses_of_this_host_are_reported_as_local() throws Exception {
         assertThat(own("192.0.2.1", "198.51.100.1", "2001:db8:1::1", "127.0.0.9", "::1"))
                 .containsOnly(true);
         assertThat(own("192.0.2.77", "203.0.113.9", "10.0.0.1", "2001:db8:1::77", "192.0.2.255"))

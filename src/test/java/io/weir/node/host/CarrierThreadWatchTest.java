@@ -17,7 +17,7 @@ class CarrierThreadWatchTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 20})
-    void a_virtual_thread_runs_although_all_carriers_wait_for_it_in_a_class_initializer(int waiters) {
+    void a_virtual_thread_still_runs_when_a_class_initializer_blocks_all_carrier_threads(int waiters) {
         String output = Run.command(
                 "timeout",
                 "60",

@@ -153,7 +153,7 @@ class FirewallTest {
     }
 
     @Test
-    void a_table_with_the_owner_flag_is_evaluated() throws Exception {
+    void an_nftables_table_with_the_owner_flag_is_not_skipped() throws Exception {
         String rules = """
                 {"nftables": [{"table": {"family": "inet", "name": "firewalld", "flags": ["owner", "persist"]}},
                  {"chain": {"family": "inet", "table": "firewalld", "name": "input", "hook": "input", "policy": "drop"}}]}""";

@@ -68,7 +68,7 @@ class HostWatchTest {
     }
 
     @Test
-    void only_the_engine_thread_notifies_the_data_path_of_a_change() throws Exception {
+    void only_the_engine_thread_notifies_the_data_path_of_a_network_change() throws Exception {
         try (HostWatch _ = watch()) {
             namespaces.in("lb", "ip address add 10.9.0.1/24 dev front");
             await(() -> !threads.isEmpty());

@@ -44,7 +44,7 @@ class NextHopWatchTest {
     }
 
     @Test
-    void next_hops_are_resolved_without_traffic_and_stay_managed_after_close() throws Exception {
+    void next_hops_are_resolved_without_traffic_and_keep_the_managed_flag_after_the_watch_closes() throws Exception {
         try (NextHopWatch watch = watch()) {
             watch.changed(Set.of(TARGET, TARGET_V6, FAR_TARGET));
             for (String hop : List.of("10.9.0.2", "fd09::2", "10.9.0.3", "10.9.0.4")) {
@@ -86,7 +86,7 @@ class NextHopWatchTest {
     }
 
     @Test
-    void only_the_neighbour_entries_of_current_targets_are_kept_managed() throws Exception {
+    void only_the_neighbour_entries_of_current_targets_keep_the_managed_flag() throws Exception {
         try (NextHopWatch watch = watch()) {
             watch.changed(Set.of(TARGET, TARGET_V6));
             await("10.9.0.2", line -> line.contains("managed"));
@@ -105,7 +105,7 @@ class NextHopWatchTest {
     }
 
     @Test
-    void a_detach_releases_all_managed_neighbours() throws Exception {
+    void detaching_the_data_path_releases_all_managed_neighbour_entries() throws Exception {
         try (NextHopWatch watch = watch()) {
             watch.changed(Set.of(TARGET, Endpoint.of("10.9.0.77", 80)));
             await("10.9.0.2", line -> line.contains("managed"));

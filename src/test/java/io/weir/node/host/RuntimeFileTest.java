@@ -35,7 +35,7 @@ class RuntimeFileTest {
     }
 
     @Test
-    void the_file_is_rewritten_only_if_its_content_changes() throws IOException {
+    void a_runtime_file_is_rewritten_only_if_its_content_changes() throws IOException {
         LineFile file = RuntimeFile.VIPS.at(directory.resolve("vips"));
         file.update(List.of(), "");
         assertThat(file.path()).doesNotExist();

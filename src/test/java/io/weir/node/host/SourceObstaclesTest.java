@@ -68,7 +68,7 @@ class SourceObstaclesTest {
         }
 
         SourceObstacles check() {
-            // The routing table has no route to a target on this host.
+            // The fake route lookup returns no route for a target that is on this host.
             return new SourceObstacles(
                     desired.settings(),
                     host,
@@ -108,7 +108,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void clients_of_the_other_family_use_the_first_VIP_of_the_targets_family_or_else_the_host_address() {
+    void the_source_for_cross_family_nat_is_the_first_VIP_of_the_targets_family_or_else_the_host_address() {
         assertThat(Node.at(V6_VIP, FULL, "", NEAR).uses()).containsExactly(use(OWN, Origin.HOST));
         assertThat(Node.at(V6_VIP, LISTED, "", NEAR).uses()).containsExactly(use(SPARE, Origin.LISTED));
         assertThat(Node.at(V6_VIP + " \"192.0.2.80\"", FULL, "", NEAR).uses()).containsExactly(use(VIP, Origin.VIP));
@@ -118,7 +118,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_target_on_this_host_has_a_source_address_only_for_clients_of_the_other_family() {
+    void source_nat_applies_to_a_target_on_this_host_only_if_the_client_has_another_address_family() {
         Endpoint local = Endpoint.of("192.0.2.251", 80);
 
         assertThat(Node.at(V6_VIP, FULL, "", local).uses()).containsExactly(use(OWN, Origin.HOST));
@@ -126,7 +126,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_pair_is_warned_if_translated_clients_would_use_the_host_address() {
+    void a_failover_pair_warns_if_cross_family_nat_would_use_the_host_address_as_its_source() {
         assertThat(Node.at(V6_VIP, FULL, PAIR, NEAR).risks(IpAddress.parse("2001:db8::80")))
                 .singleElement()
                 .asString()
@@ -215,7 +215,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_local_target_of_the_other_family_needs_the_routed_source_address_on_this_host() {
+    void cross_family_nat_to_a_local_target_warns_unless_the_source_address_is_assigned_to_this_host() {
         String settings = BGP + ":source-addresses [\"2001:db8:9::1\"] :source-networks [\"2001:db8:9::/64\"]";
         Endpoint local = Endpoint.of("2001:db8::251", 80);
 

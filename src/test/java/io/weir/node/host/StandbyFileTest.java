@@ -18,7 +18,7 @@ class StandbyFileTest {
     }
 
     @Test
-    void the_file_is_empty_so_that_it_fits_on_a_full_disk() throws IOException {
+    void the_standby_file_is_empty_so_that_it_fits_on_a_full_disk() throws IOException {
         file().set(true);
 
         assertThat(file().path()).isEmptyFile();

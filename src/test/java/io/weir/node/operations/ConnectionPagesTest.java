@@ -107,7 +107,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void two_hundred_pages_need_only_two_table_scans() {
+    void listing_two_hundred_pages_of_connections_needs_only_two_flow_table_scans() {
         track(IntStream.range(0, 20_000));
 
         assertThat(list(100)).isEqualTo(table.keySet().stream().sorted().toList());

@@ -73,7 +73,7 @@ class OperationsTest {
     }
 
     @Test
-    void a_change_is_in_the_data_path_when_the_call_returns() {
+    void a_change_has_reached_the_data_path_when_the_api_call_returns() {
         loadBalancer.proxies().add(proxy("api", 81));
 
         assertThat(memory.writes)
@@ -180,7 +180,7 @@ class OperationsTest {
     }
 
     @Test
-    void a_change_that_the_kernel_refuses_throws_but_stays_configured() {
+    void a_change_that_the_kernel_refuses_causes_an_exception_but_stays_in_the_configuration() {
         memory.refuses = _ -> true;
         memory.refusal = _ -> "no";
 

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests drains and circuits on a running engine, with a connection count that the test controls. */
+/** Tests target drains and circuit breakers on a running engine, with a connection count that the test controls. */
 class TargetOperationsTest {
 
     private static final Endpoint FIRST = Endpoint.of("10.0.0.1", 80);
@@ -94,7 +94,7 @@ class TargetOperationsTest {
     }
 
     @Test
-    void a_drain_without_a_proxy_applies_to_all_proxies_and_can_time_out() throws Exception {
+    void a_drain_that_names_no_proxy_applies_to_all_proxies_and_can_time_out() throws Exception {
         List<DrainReport> ended = loadBalancer
                 .drains()
                 .start(Optional.empty(), FIRST, Optional.of(Duration.ofMillis(1)))

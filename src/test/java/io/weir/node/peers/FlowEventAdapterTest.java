@@ -56,8 +56,9 @@ class FlowEventAdapterTest {
     }
 
     /**
-     * Flows reach peers both from events and from scans of the BPF flow table. The table stores no IPv6 zone (%eth0),
-     * so events must drop it too. Otherwise the two versions of one flow would differ.
+     * A node learns of its flows in two ways before it replicates them: from events, and by scanning the BPF flow
+     * table. The table stores no IPv6 zone (%eth0), so the zone must also be removed from events. Otherwise peers would
+     * get two different records for one flow.
      */
     @Test
     void a_flow_is_replicated_without_the_ipv6_zone_of_its_target() {
@@ -121,9 +122,8 @@ class FlowEventAdapterTest {
         assertThat(opened).extracting(FlowRecord::splice).containsExactly(splice);
     }
 
-    /** Returns a dummy data path event with the given time. The adapter reads only its time and forwarding mode. */
     @Test
-    void an_idle_reset_is_replicated_as_a_deletion_with_its_idle_time() {
+    void a_flow_that_is_reset_for_being_idle_is_replicated_as_deleted_with_its_idle_time() {
         Connection connection = to(Optional.of(Endpoint.of("10.0.0.1", 8080)));
         Duration idle = Duration.ofSeconds(61);
         adapter.seen(
@@ -138,6 +138,7 @@ class FlowEventAdapterTest {
         });
     }
 
+    /** Returns a dummy data path event with the given time. */
     private static RawEvent at(long nanos) {
         return at(nanos, new RawEvent.Opening(Optional.empty(), false, Duration.ZERO));
     }

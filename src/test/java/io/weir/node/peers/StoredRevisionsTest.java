@@ -108,7 +108,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_revision_that_only_names_its_access_list_needs_the_list_file_or_a_cached_copy() throws IOException {
+    void a_revision_without_an_embedded_access_list_needs_the_list_file_or_a_cached_copy() throws IOException {
         store(allowing, 0);
         assertThat(allowed(start(false))).containsExactly(STAFF);
         kept.write(List.of(PrefixFiles.read(list)));
@@ -123,7 +123,7 @@ class StoredRevisionsTest {
     }
 
     @Test
-    void a_reload_of_an_access_list_can_be_rolled_back_even_if_it_is_the_first_after_an_upgrade() throws IOException {
+    void the_first_reload_of_an_access_list_after_an_upgrade_can_be_rolled_back() throws IOException {
         // Use a unique pin path, because the name of the node's access list cache is derived from it.
         Files.writeString(file, "{:proxies [] :settings {:revisions true :pin-path \"/sys/fs/bpf/upgraded-lists\"}}");
         store(allowing, 0);

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A node with clients in 192.0.2.0/24 on eth0 and targets on eth1. */
+/** Builds the state of a test node whose clients are in 192.0.2.0/24 on eth0, and whose targets are on eth1. */
 final class Hosts {
 
     static final String VIP = "192.0.2.10";
@@ -28,7 +28,10 @@ final class Hosts {
 
     private Hosts() {}
 
-    /** The proxies 0, 1 and 2 listen on {@link #VIP}, {@link #ROUTED} and {@link #OWN}. */
+    /**
+     * Returns the state of a node with three proxies. Proxy 0 listens on {@link #VIP}, proxy 1 on {@link #ROUTED}, and
+     * proxy 2 on {@link #OWN}.
+     */
     static Snapshot node(String settings, String... targets) {
         String proxies = Stream.of(VIP, ROUTED, OWN)
                 .map(address -> """

@@ -64,7 +64,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_missing_VIP_is_reported_but_does_not_affect_readiness_if_it_was_never_assigned() {
+    void a_VIP_that_was_never_assigned_is_reported_as_missing_but_does_not_affect_readiness() {
         assertThat(poll(SINGLE, Map.of(), host())).containsExactly(VIP);
         assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP);
     }

@@ -231,7 +231,7 @@ class StateStoreTest {
         "boot-1, /etc/weir/other.edn, false, false",
         "boot-1, '', false, false"
     })
-    void stored_drains_are_discarded_only_for_a_new_data_path_and_config_file_in_the_same_boot(
+    void stored_drains_are_discarded_only_if_both_data_path_and_config_file_change_without_a_reboot(
             String boot, String file, boolean isAdopted, boolean isKept) {
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 

@@ -118,8 +118,8 @@ final class Histories {
     }
 
     /**
-     * Returns a random rate limit in 15 % of the calls. Its token bucket gains a whole number of tokens per half
-     * second.
+     * Returns a random rate limit with a probability of 15 %, and otherwise no limit. The limit's token bucket gains a
+     * whole number of tokens per half second.
      */
     private Optional<Rate> limit() {
         return chance(15)

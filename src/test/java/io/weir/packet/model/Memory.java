@@ -22,7 +22,10 @@ import java.util.TreeMap;
 /** The model's flows and counters. Times are in jiffies, and the clock advances only when a test advances it. */
 final class Memory {
 
-    /** A UDP flow is not confirmed if its client's port already has this many records that cannot be evicted. */
+    /**
+     * The limit on non-evictable flow records per client port. Once a port has this many, its new UDP flows stay half
+     * open.
+     */
     private static final int UDP_FLOWS_OF_PORT = 16;
 
     final Table table;

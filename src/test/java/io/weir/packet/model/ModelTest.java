@@ -175,8 +175,8 @@ class ModelTest {
     }
 
     /**
-     * Whether the frame has an IPv6 address that cannot be routed: link-local, multicast or loopback. The data path
-     * still forwards such a frame if it has a cached next hop.
+     * Whether the frame has an IPv6 address that cannot be routed: link-local, multicast or loopback. The test skips
+     * these frames, because the data path still forwards them if it happens to have a cached next hop.
      */
     private static boolean isScoped(byte[] frame) {
         Reading packet = new Reading(frame);

@@ -54,8 +54,8 @@ final class Peers {
     }
 
     /**
-     * Stores a replica of a peer's flow, and returns whether it was stored. This node may already forward the same flow
-     * itself. It keeps its own flow if that is newer or had packets recently. Otherwise the peer becomes the owner.
+     * Stores a replica of a peer's flow, and returns whether it was stored. If this node already forwards the same
+     * flow, the local flow is kept if it is newer or had packets recently. Otherwise the peer becomes the flow's owner.
      */
     boolean putShadow(NodeId owner, FlowRecord told, Setup setup) {
         Flow flow = flow(told);

@@ -74,7 +74,9 @@ final class Reading {
         return new Tables.Key(source, sourcePort, destination, destinationPort, protocol);
     }
 
-    /** Whether this byte range lies inside both the IP packet and the frame, and starts within the parser's reach. */
+    /**
+     * Whether this byte range lies inside both the IP packet and the frame, and starts no later than {@link #DEEPEST}.
+     */
     boolean holds(int at, int size) {
         return at <= DEEPEST && at + size <= end && at + size <= frame.length();
     }

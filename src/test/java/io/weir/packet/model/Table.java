@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The flow table of the reference model, which predicts what the BPF programs do. Hash buckets and eviction are
- * modelled only if {@code small} is set. That setting stands for a table of minimal size with flows of a single address
+ * The flow table of the reference model, which predicts what the BPF programs do. If {@code small} is set, this class
+ * also models hash buckets and eviction. It then assumes a table of minimal size whose flows all have the same address
  * family.
  */
 final class Table {

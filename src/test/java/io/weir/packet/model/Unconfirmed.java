@@ -274,10 +274,10 @@ final class Unconfirmed {
     }
 
     /**
-     * Marks a flow's handshake as complete, and returns whether that succeeded. It fails if the target's replies would
-     * also match another flow.
+     * Marks a flow's handshake as complete, and returns whether that succeeded. It fails if the flow table is full, or
+     * if the target's replies would also match another flow.
      *
-     * @throws Refusal if a client's packet causes that conflict
+     * @throws Refusal if {@code packet} is from the client and the target's replies would also match another flow
      */
     private boolean confirm(Reading packet, Flow flow, boolean byTarget) throws Refusal {
         State before = flow.state;

@@ -58,7 +58,10 @@ class ExplainerTest {
                     0);
         }
 
-        /** Returns the texts of the steps with this name. {@code source} is empty if the target sees the client. */
+        /**
+         * Returns the texts that {@code weir explain} prints for the step named {@code step}. {@code source} is the NAT
+         * source address, or empty if the target sees the client's address.
+         */
         List<String> explain(String step, Protocol protocol, String client, Choice choice, String source) {
             Question question = new Question(
                     protocol,
@@ -108,7 +111,7 @@ class ExplainerTest {
     }
 
     @Test
-    void the_shares_of_per_datagram_do_not_depend_on_connection_limits() {
+    void in_per_datagram_mode_the_traffic_shares_do_not_depend_on_connection_limits() {
         Node node = new Node(PER_DATAGRAM, "");
         assertThat(node.explain("share", UDP, CLIENT, Choice.DATAGRAM, SOURCE))
                 .containsExactly("75.0 % to 10.0.0.1:80", "25.0 % to 10.0.0.2:80");
@@ -126,7 +129,7 @@ class ExplainerTest {
             192.0.2.80  | :source-addresses ["192.0.2.80"]                                | is the same on all nodes
             192.0.2.251 | :source-networks ["10.9.0.0/28"]                                | end when routers send them to another node
             """)
-    void with_BGP_the_source_address_decides_whether_a_connection_survives_its_node(
+    void with_BGP_the_source_address_decides_whether_a_connection_survives_the_failure_of_its_node(
             String source, String settings, String text) {
         assertThat(new Node(FULL_NAT, BGP + CLUSTER + settings).explain("failover", TCP, CLIENT, Choice.HASH, source))
                 .singleElement()
@@ -158,7 +161,7 @@ class ExplainerTest {
     }
 
     @Test
-    void a_source_address_of_the_other_family_means_translation() {
+    void a_source_address_in_another_family_than_the_client_is_explained_as_ipv4_ipv6_translation() {
         Node node = new Node(FULL_NAT, "");
         assertThat(node.explain("source", TCP, "2001:db8:1::7", Choice.HASH, SOURCE))
                 .containsExactly("the target sees 10.9.0.1; packets are translated from IPv6 to IPv4");

@@ -4,7 +4,7 @@ import io.weir.LoadBalancer;
 import io.weir.config.ConfigFile;
 import java.nio.file.Path;
 
-/** The smallest program that balances: it prints how its interface is attached, and ends. */
+/** A minimal program that embeds Weir. It starts a load balancer, prints how each interface is attached, and exits. */
 public final class Program {
 
     private Program() {}
