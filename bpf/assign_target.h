@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Assigns a target to a new flow. Normally this is the target that the balancing algorithm selects. In NAT mode without
- * hairpin, replies from a target on the client's own host would bypass the data path. The flow then gets another
- * target.
+ * Assigns a target to a new flow. Normally this is the target that the balancing algorithm selects. The exception is a
+ * target on the client's own host, in NAT mode without hairpin. Its replies would bypass the data path, so the flow
+ * gets another target.
  */
 #ifndef WEIR_ASSIGN_TARGET_H
 #define WEIR_ASSIGN_TARGET_H
@@ -16,8 +16,8 @@
  */
 #define OTHER_SLOTS 128
 /*
- * How many of the group's targets are tried if the Maglev slots yield none. The search only skips targets on the
- * client's own host, and no host has this many targets in one group.
+ * How many of the group's targets are tried if the Maglev slots have no usable alternative. This number is enough: only
+ * targets on the client's own host are unusable, and no host has this many targets in one group.
  */
 #define OTHER_MEMBERS 16
 

@@ -43,7 +43,8 @@ static __always_inline void track_data(const struct scratch *scratch, struct flo
 				       const struct settings *settings)
 {
 	if (flow->flags & FLOW_PROMOTED) {
-		flow->seen = jiffies(); /* before the flag is cleared, or the expiry timer could reset the flow */
+		/* Update the time before clearing FLOW_PROMOTED, or the expiry timer could reset the flow as idle. */
+		flow->seen = jiffies();
 		confirmed_change(scratch, ON_FIRST_PACKET, 0);
 	}
 	if (elapsed(flow->seen, jiffies()) < settings->hz)
@@ -95,8 +96,8 @@ __noinline enum step track_close_after_race(hook_context *context, struct scratc
 }
 
 /*
- * Whether a new connection from the same client port must select its own target instead of reusing this flow, which was
- * reset. Round robin, connection limits and retries apply only to a connection that selects a target.
+ * Whether this flow was reset, and the next connection from the same client port must select a target again. Reusing
+ * the flow's target would bypass round robin, connection limits and retries.
  */
 static __always_inline bool needs_new_selection(const struct flow *flow, const struct service *service)
 {
@@ -195,8 +196,8 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 /*
  * Whether a peer node has already balanced this DSR packet, and has chosen the server that runs on this host. In that
  * case the VIP has moved to the peer. This node's flow is then stale, and must not forward the packet a second time. A
- * SYN ends the stale flow at once. Other packets leave it in place, and the peer takes the flow over once it is idle on
- * this node.
+ * SYN ends the stale flow at once. Other packets leave the flow in place. It then becomes idle on this node, which lets
+ * the peer take it over.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -281,8 +282,8 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		return without_confirmed_flow(scratch);
 	}
 	/*
-	 * Reuse the closing flow for the new connection. Some forwarding modes need a separate flow for each
-	 * connection, and are excluded; see mode_reopens().
+	 * Reuse the closing flow for the new connection. This is skipped in forwarding modes that need a separate flow
+	 * for each connection; see mode_reopens().
 	 */
 	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_reopens(flow, NULL))
 		confirmed_change(scratch, ON_RESTART, 0);

@@ -18,9 +18,9 @@
 #include "output/next_hop.h"
 
 /*
- * How long a target's packets still match a deleted flow. This is long enough for the target to answer all keepalive
- * probes, whose answers are turned into RSTs. Later packets may belong to an untracked connection that the client has
- * opened directly to the target.
+ * How long a target's packets still match a deleted flow. Weir sends the target keepalive probes and turns its answers
+ * into RSTs, so this time must cover all those probes. Later packets may belong to an untracked connection that the
+ * client has opened directly to the target.
  */
 #define DELETED_REPLY_SECONDS 20
 

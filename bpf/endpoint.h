@@ -2,8 +2,8 @@
 /*
  * Handles nodes that are themselves the server or the client of a connection that a peer forwards. Such a node has a
  * shadow (a replica of the peer's flow), and the packets of the node's own socket match that shadow. Normally a packet
- * that matches a shadow indicates a failover. These packets do not, so they must not make the node take the connection
- * over.
+ * that matches a shadow indicates a failover. The packets of the node's own socket are an exception, so they must not
+ * make the node take the connection over.
  *
  * After the VIP has moved, a NAT flow may have its server on one node and its VIP on another. Then the node with the
  * VIP translates the requests, and the server's node translates the replies.
@@ -25,8 +25,8 @@ __noinline bool is_from_own_address(struct packet *packet)
 
 /*
  * Whether a packet at egress is a local server's reply on a full-NAT flow. The reply is addressed to the flow's source
- * NAT address, and is translated only when it arrives at the node that has that address. That node is a peer, or this
- * host (by its loopback interface). The caller must have filled in scratch->rewrite.
+ * NAT address, and is translated only when it arrives at the node that has that address. That node is either a peer, or
+ * this host, which receives the reply on its loopback interface. The caller must have filled in scratch->rewrite.
  */
 static __always_inline bool is_own_full_nat_reply(struct scratch *scratch)
 {
@@ -64,11 +64,13 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether a local server's reply must pass egress untranslated, because it is translated where it arrives.
+ * Whether a reply from a server on this host must leave untranslated, because the node that receives it will translate
+ * it.
  *
- * Besides full-NAT replies, this applies to a NAT listener's flows that were replicated from the peer with the VIP. The
- * servers use that peer as their gateway, so the reply will pass through it. A full-NAT listener's flows that use plain
- * NAT are excluded, because their replies pass through no other node.
+ * This is true of every full-NAT reply. It is also true if the listener uses plain NAT and the flow was replicated from
+ * the peer that has the VIP. The servers use that peer as their gateway, so the reply will pass through it. A full-NAT
+ * listener can have plain NAT flows too. The result is false for those, because their replies pass through no other
+ * node.
  *
  * The scratch memory must hold the reply's flow and rewrite.
  */
@@ -85,8 +87,9 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 /*
  * Whether a client's DSR packet must go to the server on this host instead of being balanced. There are two cases:
  *
- * 1. The frame's source MAC belongs to another server of the VIP. That server has the VIP as a local address, so it
- * would keep an unbalanced packet for itself. It must therefore have balanced this packet already.
+ * 1. The frame's source MAC belongs to another server of the VIP. That server has the VIP as a local address, so its
+ *    kernel never routes packets for the VIP onwards. The packet can only have come from Weir on that server, which has
+ *    already chosen this host as the target.
  *
  * 2. A client on this host uses the VIP as its source address. Every other server also has the VIP as a local address,
  * so its replies would never reach that client.

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Predicts what would happen to a connection, for "weir explain". It calls the same functions as a packet would, except
- * those that insert a flow, take a token, advance round robin or update counters.
+ * Predicts what would happen to a connection, for "weir explain". This code calls the same functions as the packet
+ * pipeline, except those with side effects: inserting a flow, taking a rate limit token, advancing round robin or
+ * updating counters.
  */
 #ifndef WEIR_EXPLAIN_H
 #define WEIR_EXPLAIN_H
@@ -142,8 +143,8 @@ __noinline bool assign_unless_in_conflict(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Checks whether the selected target conflicts, for example because the same client port is already connected to it
- * through another listener. If so, predicts the target that reselect_target() would choose instead.
+ * Checks whether the selected target is unusable, for example because the same client port is already connected to that
+ * target through another listener. If so, predicts the target that reselect_target() would choose instead.
  */
 __noinline enum reason explain_conflict(struct scratch *scratch)
 {

@@ -3,15 +3,19 @@
  * The XDP fast path for the datagrams of a :per-datagram listener; see open_datagram.h. Such a datagram has no
  * confirmed flow, so this path saves the cache misses of looking for one.
  *
- * A socket may still have a confirmed flow from before the listener got :per-datagram. In full NAT and direct server
- * return, that flow gets no more packets and times out. In NAT the answers keep it alive, so the slow path must end it.
+ * A client's socket may still have a confirmed flow from before :per-datagram was enabled on the listener. In full NAT
+ * and direct server return, that flow gets no more packets and times out. In NAT, the target's replies would keep that
+ * flow alive, so the slow path must end it.
  */
 #ifndef WEIR_FAST_DATAGRAM_H
 #define WEIR_FAST_DATAGRAM_H
 
 #include "fast_handshake.h"
 
-/* How often a socket's datagrams to one target take the slow path, which renews their record and ends an old flow. */
+/*
+ * How often per second a datagram takes the slow path, for each pair of client socket and target. The slow path renews
+ * the pair's flow record, and ends any confirmed flow that the socket had before :per-datagram was enabled.
+ */
 #define RENEWALS_A_SECOND 4
 
 /* Packs the fields that is_up_to_date() compares into one word. Separate copies would exceed the stack limit. */
@@ -25,8 +29,9 @@ static __always_inline __u64 record_summary(const struct flow *flow)
 }
 
 /*
- * Copies the existing record of a datagram to the entry, which holds a new record for the same datagram. Returns false
- * if the datagram needs the slow path.
+ * Looks up the stored flow record for a datagram. The entry holds the record that the datagram would create, and is
+ * overwritten with the stored one. Returns false, for the slow path, if the stored record is missing, differs or is due
+ * for renewal.
  */
 __noinline bool read_datagram_record(struct flow_entry *entry)
 {
@@ -112,8 +117,8 @@ static __always_inline int send_datagram(hook_context *context, const struct pac
 	if (inserted == FIRST_REFUSED && !read_datagram_record(entry))
 		return SLOW_PATH;
 	/*
-	 * An atomic increment would be slower, and would not prevent the race: two CPUs that have read the same value have
-	 * already chosen the same target.
+	 * Advance the round robin counter. An atomic increment would be slower and would not help: if two CPUs have
+	 * read the same value, they have already chosen the same target.
 	 */
 	if (turn)
 		++*turn;
@@ -122,7 +127,10 @@ static __always_inline int send_datagram(hook_context *context, const struct pac
 	return send_to_target(context, packet, entry, counters);
 }
 
-/* The common case of listener_find(): a listener for exactly this VIP and port. NULL does not rule out other listeners. */
+/*
+ * Handles the common case of listener_find(): a listener for exactly this VIP and port. If the result is NULL, another
+ * kind of listener may still match.
+ */
 static __always_inline const struct service *listener_of_vip(const struct packet *packet,
 							     const struct settings *settings)
 {
@@ -147,7 +155,10 @@ static __always_inline int forward_datagram(hook_context *context, struct scratc
 	if (!scratch || !settings || needs_slow_opening(packet.interface, settings) ||
 	    !parse_plain_family(context, &packet, family) || !is_udp(&packet) || from_target_port(&packet.key))
 		return FAST_FLOW;
-	/* The most common case needs no copy: an IPv4 datagram for a NAT listener with a VIP and without access rules. */
+	/*
+	 * Avoid copying the packet to scratch->packet in the most common case: an IPv4 datagram for a NAT listener that
+	 * has a VIP and no access rules.
+	 */
 	service = family == FAMILY_V4 ? listener_of_vip(&packet, settings) : NULL;
 	if (!service || !mode_is_plain_listener(service) || service->flags & SERVICE_ACCESS) {
 		scratch->packet = packet;
@@ -158,7 +169,7 @@ static __always_inline int forward_datagram(hook_context *context, struct scratc
 	if ((service->flags & SERVICE_ACCESS && is_denied(&scratch->packet, (struct service *)service)) ||
 	    bypasses_listener(context, &scratch->packet, service))
 		return SLOW_PATH;
-	/* IPv6 uses the copy, because its addresses would spill from the registers to the stack. */
+	/* For IPv6, pass the copy in scratch->packet. The local variable's addresses would spill to the stack. */
 	return send_datagram(context, family == FAMILY_V4 ? &packet : &scratch->packet, scratch, service, settings);
 }
 

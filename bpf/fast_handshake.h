@@ -71,7 +71,7 @@ static __always_inline int send_unchanged(hook_context *context, const struct pa
 			      DIRECTION_FORWARD, &counters->hop, counters);
 }
 
-/* Sends a client's packet of the entry's flow, and returns its verdict. */
+/* Sends a client's packet to the target of the flow in "entry", and returns the verdict. */
 static __always_inline int send_to_target(hook_context *context, const struct packet *packet,
 					  const struct flow_entry *entry, struct target_counters *counters)
 {
@@ -284,7 +284,7 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 	     !fits_with_tunnel(&packet, &entry->flow, &counters->hop)))
 		return SLOW_PATH;
 	handshake_us = entry->flow.handshake; /* read before entry_confirm() overwrites the field */
-	/* With direct return the SYN-ACK bypasses this host, but the ACK implies it. */
+	/* Apply ON_SYN_ACK too: with direct server return, this host never sees the SYN-ACK that precedes the ACK. */
 	entry_confirm(entry, flow_next(flow_next(read.word, ON_SYN_ACK, 0), ON_CONFIRM, 0));
 	if (!write_if_unchanged(&read, entry))
 		return SLOW_PATH;

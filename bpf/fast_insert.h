@@ -25,8 +25,8 @@ static __always_inline struct flow_bucket *prefetch_home_bucket(const struct flo
 }
 
 /*
- * Prefetches the bucket for insert_first(), to hide the cache miss. Full NAT prefetches the bucket later, together with
- * the port index, so that the CPU waits for both misses at once.
+ * Prefetches the bucket for insert_first(), to hide the cache miss. Does nothing in full NAT. That mode prefetches the
+ * bucket later, together with the index of source ports, so that the CPU waits for both misses at once.
  */
 static __always_inline void prefetch_for_insert(const struct flow_entry *entry, const struct service *service)
 {
@@ -35,8 +35,8 @@ static __always_inline void prefetch_for_insert(const struct flow_entry *entry, 
 }
 
 /*
- * Tries one random source port, and reserves it if it is PORT_FRESH. Returns the position of its slot, or a negative
- * enum first_insert.
+ * Tries one random source port, and reserves it if it is free (PORT_FRESH). Returns the position of its slot in the
+ * port index, or a negative enum first_insert.
  */
 __noinline int reserve_first_port(struct flow_entry *entry)
 {

@@ -28,15 +28,15 @@ enum fast_result {
 	FAST_TAKE_PORT = -9, /* continue with balance() at STEP_TAKE_PORT */
 };
 
-/* Results that a further run of the fast path must not return again. */
+/* When the fast path runs again for a packet, these flags keep it from returning the same enum fast_result. */
 enum fast_skip {
 	SKIP_TRACE = 1,
 	SKIP_DATAGRAM = 2,
 };
 
 /*
- * Returns a constant result of an early exit. Without the barrier, the compiler loads the constant before each test
- * that may exit, so the packets that pass all tests would pay for those loads.
+ * Returns its constant argument, for use in an early return. Without the barrier, the compiler loads the constant into
+ * a register before testing whether to return. Packets that never return early would pay for all those loads.
  */
 static __always_inline int exit_with(int result)
 {
@@ -51,13 +51,13 @@ struct established {
 	__u32 id;
 };
 
-/* Returns the bit of an IPv4 client's packet in settings.cross_family_listeners. */
+/* Hashes an IPv4 packet's destination address and port to one bit of settings.cross_family_listeners. */
 static __always_inline __u64 cross_family_bit(const struct packet *packet)
 {
 	return 1ULL << (bpf_ntohl(packet->key.destination[0]) + bpf_ntohs(packet->key.destination_port)) % 64;
 }
 
-/* Whether a packet probably belongs to an IPv4 client's flow to an IPv6 target, which is stored like an IPv6 flow. */
+/* Whether a packet probably goes from an IPv4 client to an IPv6 target. Its flow is then stored like an IPv6 flow. */
 static __always_inline bool may_cross_to_ipv6(const struct packet *packet, enum direction direction,
 					      const struct settings *settings)
 {
@@ -139,7 +139,7 @@ static __always_inline bool has_partial_checksum(hook_context *context, const st
 /*
  * Returns the cached next hop for a flow's packet. For a reply, the hop is copied to *to_client. Returns NULL if the
  * packet needs the slow path, either to look up the hop or to check that a UDP flow's target may still serve the flow.
- * That check is due once a second.
+ * The check of a UDP flow's target is due once a second.
  */
 static __always_inline const struct hop *cached_hop(union hop_words *to_client, const struct established *found,
 						    const struct target_counters *counters, enum direction direction,
@@ -207,7 +207,7 @@ static __always_inline enum fast_result classify_handshake(const struct packet *
 	}
 }
 
-/* Whether XDP can send the packet to this hop, after any change of its address family. */
+/* Whether XDP can send the packet to this next hop, taking any translation between IPv4 and IPv6 into account. */
 static __always_inline bool can_send_at_xdp(hook_context *context, const struct packet *packet, const struct hop *hop,
 					    enum flow_mode mode)
 {

@@ -90,8 +90,8 @@ __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, st
  * Fills scratch->rewrite for an ICMP error if this node has no record of the connection, for example because another
  * node forwards it. All nodes use the same hash, so hashing the quoted packet finds the connection's target.
  *
- * With :per-datagram, any target may have sent the quoted answer. The error then selects a target as a datagram does,
- * so that repeated errors reach all targets.
+ * With :per-datagram, any target may have sent the quoted reply. So a target is selected for the ICMP error in the same
+ * way as for a new datagram. Repeated errors then reach all targets.
  */
 __noinline bool quote_select_target(hook_context *context, struct scratch *scratch)
 {

@@ -13,8 +13,9 @@
 #include "output/obstacle.h"
 
 /*
- * Whether a stored record translates packets as a new record would. The two can differ after a reload, or after a
- * change of the host's address. The source is compared by its address, because it has two encodings; see is_own_vip().
+ * Whether a stored flow record translates packets in the same way as a newly built record ("fresh"). The two can differ
+ * after a reload, or after a change of the host's address. The translated sources are compared as addresses, because
+ * flow.source can encode one address in two ways; see is_own_vip().
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
@@ -45,8 +46,9 @@ __noinline bool find_datagram_record(struct scratch *scratch)
 }
 
 /*
- * Inserts the record of a datagram without source NAT. The socket may have reached the same target through another VIP.
- * The target's answers do not show which VIP they are for, so the VIP of the latest datagram replaces the other one.
+ * Inserts the record of a datagram without source NAT. The client's socket may already have a record for the same
+ * target through another VIP. The target's replies do not show which VIP they are for. So the older record is removed,
+ * and replies get the VIP of the latest datagram.
  */
 static __always_inline enum step insert_datagram_record(struct flow_entry *entry)
 {
@@ -73,7 +75,7 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 		((struct settings *)settings)->datagram_ports |= datagram_port_bit(entry->flow.vip_port);
 	reason = assign_target(scratch, settings) ?: flow_begin(context, scratch, settings);
 	if (reason) {
-		/* Move on from a target that cannot be used, because all later datagrams would select it too. */
+		/* Advance the round robin counter, or all later datagrams would select this unusable target too. */
 		if (reason != REASON_DENIED)
 			pool_commit(&scratch->packet, &scratch->service, &scratch->choice, 0);
 		return refuse(scratch, reason);
@@ -83,7 +85,10 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 		return STEP_DEFER;
 	pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
 
-	/* Each fragment passes through this step again, so leave the rate limits and the record to the fragments. */
+	/*
+	 * This datagram will be fragmented, and each fragment passes through this function again. The rate limits are
+	 * applied and the record is inserted at that point.
+	 */
 	if (entry->flow.mode & (MODE_FULL_NAT | MODE_DSR) &&
 	    obstacle_without_stack(&scratch->packet, &scratch->rewrite) == REASON_FRAGMENTED)
 		return STEP_TRANSLATE;

@@ -240,7 +240,10 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 	present = previous = scratch->entry.flow.target;
 	retries = retries_of(&scratch->entry.flow);
 	if (retries && scratch->service.flags & SERVICE_STORED) {
-		/* Another connection may have moved the client since this flow's first SYN. */
+		/*
+		 * Since this flow's first SYN, another connection may have bound the client to a different target in
+		 * the session persistence table. Try that target first.
+		 */
 		int stored = persistent_target(&scratch->packet, &scratch->service, &scratch->choice);
 
 		if (stored >= 0 && try_other_target(scratch, stored, present << 16 | present, retries))

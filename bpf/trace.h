@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Copies packets for "weir trace", before and after the data path has handled them. While tracing is off, it costs one
- * comparison per packet. The daemon keeps extending settings.trace_until while someone reads the trace, so tracing
- * stops by itself if the daemon dies.
+ * Copies packets for "weir trace", before and after the data path has handled them. While tracing is off, this code
+ * costs one comparison per packet. The daemon keeps extending settings.trace_until while someone reads the trace, so
+ * tracing stops by itself if the daemon dies.
  */
 #ifndef WEIR_TRACE_H
 #define WEIR_TRACE_H
@@ -31,8 +31,8 @@ static __always_inline bool is_tracing(void)
 }
 
 /*
- * Copies the start of the frame, and returns its full length. Kernels before 5.18 cannot copy at XDP, so the copy is
- * zeroed there.
+ * Copies the start of the frame, and returns its full length. Kernels before 5.18 lack the XDP helper for this, so on
+ * those kernels XDP fills the copy with zeros.
  */
 static __always_inline __u32 frame_copy(hook_context *context, __u8 *copy)
 {
@@ -119,7 +119,8 @@ static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 
 /*
  * Whether the traced connection matches the trace filter. A new connection gets its target only when the data path
- * handles its first packet. While is_handled is false, it therefore matches any target in the filter.
+ * handles its first packet. Until then (is_handled is false), a connection without a target matches whichever target
+ * the filter names.
  */
 __noinline bool trace_matches(bool is_handled)
 {

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Keeps all neighbours with one node while two VRRP masters have the same address (split brain).
+ * Makes all neighbours send to the same node while two VRRP masters have the same address (split brain).
  *
  * A neighbour that already knows the address follows the last announcement: a gratuitous ARP or an unsolicited
- * neighbour advertisement. A neighbour that must ask would get an answer from both masters, and could keep either one.
- * A connection's requests and replies would then pass different nodes, which cannot replicate it to each other.
+ * neighbour advertisement. A neighbour that has to resolve the address would get an answer from both masters, and could
+ * keep either MAC. A connection's requests and replies could then pass through different nodes. In a split brain, those
+ * nodes cannot replicate the connection to each other.
  *
- * So only the master that announced the address last answers. The other master drops the request. If the same
- * neighbour asks again, this host assumes that the other one has failed, and answers until that host's next
- * announcement.
+ * So only the master with the most recent announcement answers. If that is the other master, this host drops the
+ * request. If the same neighbour asks again, this host assumes that the other master has failed. This host then answers
+ * until the other master's next announcement.
  */
 #ifndef WEIR_TWO_MASTERS_H
 #define WEIR_TWO_MASTERS_H
@@ -97,8 +98,9 @@ static __always_inline void note_announcement(const struct packet *packet, const
 		return;
 	}
 	/*
-	 * Ignore this host's own announcements, which arrive on its other interfaces in the same network. If another
-	 * master uses one of this host's MACs, it is a shared virtual MAC, so both masters give the same answer.
+	 * Ignore this host's own announcements, which arrive on its other interfaces in the same network. This also
+	 * ignores another master that shares a virtual MAC with this host. That is harmless, because both masters then
+	 * answer with the same MAC.
 	 */
 	if (!is_local_mac(local_mac_key(ethernet->h_source, ANY_INTERFACE)))
 		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
@@ -146,7 +148,7 @@ __noinline bool is_left_to_other_master(hook_context *context, struct packet *pa
 	resolution = ethernet->h_proto == bpf_htons(ETH_P_ARP) ?
 			     read_arp(context, &key.address) :
 			     read_neighbour_discovery(context, packet, &key.address);
-	/* The map own_addresses may not have a VIP yet when this host announces it. */
+	/* Skip the lookup at egress, because this host may announce a VIP before the VIP is in own_addresses. */
 	if (resolution == RESOLUTION_NONE || (!packet->egress && !bpf_map_lookup_elem(&own_addresses, &key.address)))
 		return false;
 	if (resolution == RESOLUTION_REQUEST)

@@ -302,7 +302,10 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	return mode_reply_confirms(context, packet, entry, settings) ? STEP_CONFIRM : STEP_TRANSLATE;
 }
 
-/* Calls mode_close() for scratch->entry. It is not inlined, because all call chains share the frame of balance(). */
+/*
+ * Calls mode_close() for scratch->entry. This function is not inlined, because it would enlarge the stack frame of
+ * balance(), which counts against the stack limit of every call chain.
+ */
 __noinline int close_unconfirmed(hook_context *context, struct scratch *scratch, struct closing *closing)
 {
 	if (scratch && closing)

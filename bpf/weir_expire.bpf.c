@@ -34,8 +34,8 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
  * Whether the table is so full that this flow must be removed as soon as its idle timeout has passed.
  *
  * If the flow's client address may be forged, that is the case once the table is half full. Other flows are kept
- * longer, so that a flood displaces them last. They are removed once half of the table holds flows other than UDP and
- * DSR, or once the total reaches the high watermark.
+ * longer, so that a flood displaces them last. For them, the table counts as full once the total reaches the high
+ * watermark, or once the flows that are neither UDP nor DSR fill half of the table.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -72,7 +72,7 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	__u32 retention = protocol == IPPROTO_UDP ? settings->udp_retention : settings->tcp_retention;
 
 	if (is_open(flow, word) && resets_when_idle(flow, settings))
-		return ~0u; /* the reset is due a second after the timeout, and needs the record */
+		return ~0u; /* keep the record for :on-idle :reset, which is due a second after the timeout */
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
@@ -281,7 +281,7 @@ __noinline int bucket_examine(__u32 number)
 			continue;
 		/*
 		 * Cap the flow's age, so that it cannot wrap around. Another CPU may have set flow->created after "now"
-		 * was read, which would look like a huge age. The comparison allows one second for that.
+		 * was read. That negative age would look huge, so one second is added to both sides of the comparison.
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))

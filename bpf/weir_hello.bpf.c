@@ -239,7 +239,7 @@ static __always_inline int hello_verdict(hook_context *context, struct scratch *
 	case BIND_REDIRECTED:
 		return TC_ACT_REDIRECT;
 	default:
-		return drop(binding->reason); /* not TC_ACT_STOLEN, which TCX treats as "continue" */
+		return drop(binding->reason); /* don't return TC_ACT_STOLEN, because TCX treats it as "continue" */
 	}
 }
 

@@ -109,7 +109,7 @@ __noinline bool find_translated_reply(hook_context *context, struct scratch *scr
 }
 
 /*
- * Whether a peer has already translated this request for a server on this host, and has given it one of this host's
+ * Whether this client packet for a server on this host was already translated by a peer, and now has one of this host's
  * addresses as its source. That happens if the flow began here and its client's packets now reach the peer. The kernel
  * accepts an IPv4 packet with a local source address only on the loopback interface.
  */

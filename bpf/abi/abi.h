@@ -2,13 +2,13 @@
 /*
  * Every struct that the data path shares with user space (the "node"). The node reads the layouts from the BTF of
  * weir_abi.bpf.c, so a new struct or enum must be listed there. Maps are pinned in a directory that is named after a
- * hash of these layouts, so a map with a different layout is never reused. Its contents are copied to a new map
+ * hash of these layouts, so a map with an old layout is never reused. The old map's contents are copied to a new map
  * instead.
  *
  * Rules:
  * - Types have a fixed width and padding is explicit. There are no bitfields, and nothing is packed.
  * - A field has one meaning. Where two fields share their bytes, an anonymous union names both.
- * - Fields in network order have the type __be16 or __be32. The node swaps the bytes of these and of no others.
+ * - Fields in network order have the type __be16 or __be32. The node byte-swaps only these fields.
  * - An address is four words. IPv4 uses the first, and the others are zero.
  * - A time is the low 32 bits of jiffies, so it wraps around. The difference of two times is valid up to 24 days at
  *   1000 Hz. All timeouts are shorter than that.

@@ -108,7 +108,8 @@ struct {
 } links SEC(".maps");
 
 /*
- * The interfaces that no longer have listeners. Our programs stay attached to them only to serve existing connections.
+ * The interfaces that no longer have listeners. Weir's programs stay attached to them only to serve existing
+ * connections.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
@@ -136,7 +137,7 @@ struct {
 	__type(value, struct proxy_options);
 } proxy_options SEC(".maps");
 
-/* The MACs of this host. settings.local_macs caches most of them. */
+/* The MAC addresses of this host. Most of them are also cached in the array settings.local_macs. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);

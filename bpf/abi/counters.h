@@ -25,7 +25,10 @@ static __always_inline void count_half_open(__u32 target, __s64 by)
 {
 	struct target_counters *counters = counters_of(target);
 
-	/* Add atomically: if user space runs this code, a packet can interrupt it on the same CPU. */
+	/*
+	 * Add atomically: user space can run a BPF program that calls this function, and a packet can interrupt that
+	 * program on the same CPU.
+	 */
 	if (counters)
 		__sync_fetch_and_add(&counters->half_open, by);
 }

@@ -50,7 +50,7 @@ struct failure {
 	struct flow_ends ends;
 	__u64 time; /* in nanoseconds of the monotonic clock */
 	__u32 kind;
-	__u32 reason; /* a more specific enum reason, or REASON_NONE */
+	__u32 reason; /* an enum reason that gives more detail than "kind", or REASON_NONE */
 };
 WEIR_ASSERT_SIZE(struct failure, 80);
 
@@ -155,7 +155,8 @@ struct question {
 	struct sni_key wildcard;
 	__u32 interface;   /* the incoming interface */
 	__u16 reason;	   /* enum reason: why the connection is refused, or how its packet is sent */
-	__u16 is_over;	   /* true if the flow found has ended; the result is then for the client's next connection */
+	/* true if the matching flow has ended; the answer then describes the client's next connection */
+	__u16 is_over;
 	__u32 group_offset; /* where the Maglev table of the selected target group starts; group_size is its length */
 	__u32 group_size;
 	__u32 hop_interface;

@@ -28,7 +28,7 @@ enum flow_state {
 	FLOW_UDP_ANSWERED = 8,	 /* half open: the target has sent a datagram */
 	FLOW_PICKED_UP_FIN = 9,	 /* half open: adopted mid-stream, and the client has sent its FIN */
 	FLOW_SHADOWED = 10,	 /* a replica of a flow that a peer owns */
-	/* A confirmed flow that is idle beyond its timeout. Its record is kept only while the table has room. */
+	/* A confirmed flow whose idle timeout has passed. Its record is kept only while the table has room. */
 	FLOW_SILENT = 11,
 	/*
 	 * The client is validated, but the table has no room for another confirmed flow. So the flow stays half open
@@ -36,7 +36,7 @@ enum flow_state {
 	 */
 	FLOW_GUEST = 12,
 	FLOW_GUEST_CLOSING = 13, /* the flow was in FLOW_GUEST, and its target has sent a FIN */
-	/* Half open, and never confirmed. Translates a target's answers to a client of a :per-datagram listener. */
+	/* A flow of a :per-datagram listener. It only serves to translate replies, and always stays half open. */
 	FLOW_PER_DATAGRAM = 14,
 };
 
@@ -48,9 +48,9 @@ enum flow_flag {
 	FLOW_DELETED = 8,	    /* Weir has ended the flow, for example at an operator's request */
 	FLOW_CLOSED_BY_TARGET = 16, /* the target has sent an RST, or has both sent its FIN and acknowledged the client's FIN */
 	/*
-	 * This node has taken the flow over from a peer. The flag is set in the flow's EVENT_OPENED. A flow record has
-	 * it only with :on-idle :reset, until the connection's first packet on this node; see resets_when_idle() in
-	 * flow/state.h.
+	 * This node has taken the flow over from a peer. The flag is set in the flow's EVENT_OPENED event. It is stored
+	 * in the flow record only if the proxy has :on-idle :reset. There it prevents an idle reset until this node
+	 * sees the connection's first packet; see resets_when_idle() in flow/state.h.
 	 */
 	FLOW_PROMOTED = 32,
 	/*
@@ -76,8 +76,8 @@ enum flow_mode {
 	MODE_PROXY_V2 = 16,
 	MODE_NO_TIMESTAMPS = 32, /* the timestamp option is removed from the SYN, see mode/source_port.h */
 	/*
-	 * Full NAT uses this host's own address as the source. Unlike a VIP, that address stays on this host in a
-	 * failover. So a peer would not receive the target's replies, and cannot take the flow over.
+	 * The full-NAT flow has this host's own address as its translated source. Unlike a VIP, that address stays on
+	 * this host in a failover. So a peer would not receive the target's replies, and cannot take the flow over.
 	 */
 	MODE_HOST_SOURCE = 64,
 	/* SYN proxy: this host completed the client's handshake itself, and connected to a target afterwards. */
@@ -131,7 +131,7 @@ struct flow {
 		__u32 acknowledgment;  /* TCP in FLOW_SYN_RECEIVED: the ACK number that completes the handshake */
 		__u32 fin_acknowledgment; /* TCP with FLOW_FIN_CLIENT: the ACK number that acknowledges the client's FIN */
 		__u32 sequence_offset; /* MODE_SPLICED: the offset that is added to the target's sequence numbers, see mode/splice.h */
-		/* UDP: when the data path last checked that the flow's target may still receive datagrams. */
+		/* UDP: when the data path last checked that the flow's target is not unhealthy, removed or drained. */
 		__u32 target_checked;
 		__u32 udp_timeout;     /* half-open UDP: the proxy's idle timeout; 0: use the global timeout */
 		/*
@@ -201,8 +201,8 @@ WEIR_ASSERT_SIZE(struct flow, 64);
  */
 #define ANSWERED_DIRECT 2
 /*
- * Full NAT: the client has sent its first RST, and the flow was kept. Such an RST ends an old connection that the
- * target still had on the translated source port. See mode/full_nat.h.
+ * Full NAT: the client has sent an RST during the handshake. The first such RST does not remove the flow, because it
+ * may be meant for an old connection that the target still has on the translated source port. See mode/full_nat.h.
  */
 #define ANSWERED_RESET 4
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
@@ -215,7 +215,7 @@ WEIR_ASSERT_SIZE(struct flow, 64);
 
 /* The full addresses of a flow that has an IPv6 address. They are stored in the cache line after the flow's record. */
 struct flow_addresses {
-	/* Overlaps flow.state and is always 0 (FLOW_NONE), so that a lookup never mistakes the addresses for a flow. */
+	/* Always 0. A record has its state at this offset, so lookups see this cache line as free (FLOW_NONE). */
 	__u64 none;
 	__be32 client[4];
 	__be32 vip[4];

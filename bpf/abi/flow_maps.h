@@ -27,9 +27,9 @@ struct {
 } flows SEC(".maps");
 
 /*
- * An outer map that holds the index of source ports, see flow/port_index.h. User space creates the index only when a
- * listener needs source NAT, which saves memory on other hosts. Writers: user space for this outer map, and the data
- * path for the index.
+ * A map of maps. Its only element is the index that finds a flow by its NAT source port, see flow/port_index.h. User
+ * space creates the index only when a listener needs source NAT, which saves memory on other hosts. Writers: user space
+ * for this outer map, and the data path for the index.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY_OF_MAPS);
@@ -113,7 +113,10 @@ struct {
 	__type(value, struct waiting_line);
 } waiting_lines SEC(".maps");
 
-/* Holds the program weir_hello for tail calls, once an SNI route is configured. Writer: user space. */
+/*
+ * Holds weir_hello, the program for SNI routing, as the target of tail calls. It is set once an SNI route is
+ * configured. Writer: user space.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_PROG_ARRAY);
 	__uint(max_entries, 1);

@@ -23,9 +23,9 @@ WEIR_ASSERT_SIZE(struct sni_key, 264);
 /*
  * The result of parsing a connection's first bytes as a TLS ClientHello.
  *
- * HELLO_UNKNOWN_NAME to HELLO_INCOMPLETE mean that no SNI route applies. The target is then chosen by the client's
- * address or from the default group. A listener with SERVICE_REJECT_UNNAMED is stricter: it resets the connection for
- * HELLO_UNREADABLE to HELLO_INCOMPLETE.
+ * The values from HELLO_UNKNOWN_NAME to HELLO_INCOMPLETE mean that no SNI route applies. The target is then chosen by
+ * the client's address or from the default group. A listener with SERVICE_REJECT_UNNAMED is stricter: it resets the
+ * connection if the result is in the range from HELLO_UNREADABLE to HELLO_INCOMPLETE.
  */
 enum hello_outcome {
 	HELLO_ROUTED = 0,	/* a route matches the server name */
@@ -47,8 +47,8 @@ struct hello_counts {
 WEIR_ASSERT_SIZE(struct hello_counts, 72);
 
 /*
- * The global state of SNI routing. User space writes "key" and "interface". The other fields are written by the timer
- * packet of sni/tick.h. That packet circulates through a veth pair and triggers a check for expired timers each time.
+ * The global state of SNI routing. User space writes "key" and "interface". The timer code in sni/tick.h writes the
+ * other fields. That code runs each time a "timer packet" completes a trip through a veth pair.
  */
 struct hello_state {
 	__u64 key[2];	 /* the secret for SYN cookies */
@@ -167,7 +167,10 @@ WEIR_ASSERT_SIZE(struct hello_set, 1128);
 
 /* The TCP options that a proxy has learned from its targets' SYN-ACKs, see sni/offer.h. */
 struct target_options {
-	/* The smallest MSS that any target has announced. It stays 0 until a target's MSS is below a client's MSS. */
+	/*
+	 * The smallest MSS that any target has announced. It is 0 until a target announces a smaller MSS than its
+	 * client did.
+	 */
 	__u32 mss;
 	__u32 mss_seen;	   /* when a target last announced the value in "mss" */
 	__u32 mss_lowered; /* when "mss" was last lowered; clients that connected earlier were offered a larger MSS */
@@ -183,7 +186,7 @@ struct hello_scratch {
 	struct segment in;  /* the segment that has arrived */
 	struct segment out; /* the segment to send */
 	struct route route;
-	__u32 hash;	    /* hash selects the connection's struct hello_set, and way is the entry within that set */
+	__u32 hash;	    /* "hash" selects the connection's struct hello_set; "way" is its index in that set */
 	__u32 way;
 	__u32 proxy;	    /* proxy, flags and timeout are copied from the listener, if the packet is from a client */
 	__u32 flags;	    /* enum service_flag */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The maps of counters, caches, commands and events. Include this header for the maps of flow_maps.h and config_maps.h too. The ABI
- * hash depends on the order in which the maps are declared.
+ * The maps of counters, caches, commands and events. This header also provides the maps of flow_maps.h and
+ * config_maps.h. The ABI hash depends on the order in which the maps are declared.
  *
  * Each map's comment names its writer. The node sets max_entries from :max-connections before it loads the programs, so the sizes
  * here are defaults. "Writer: data path" means that user space writes the map only during an upgrade, when it copies the maps of an
@@ -124,8 +124,9 @@ struct {
 } persistence SEC(".maps");
 
 /*
- * Two caches; on a collision, the new element replaces the old. first_choices holds a new client's target until the
- * client has a persistence entry. saved_syns holds SYNs for a retry on another target. Writer: data path.
+ * The next two maps are caches. On a hash collision, the new element replaces the old one. first_choices holds a new
+ * client's target until the client has a persistence entry. saved_syns holds SYNs for a retry on another target.
+ * Writer: data path.
  */
 #define FIRST_CHOICES 8192
 struct {
@@ -144,7 +145,7 @@ struct {
 	__type(value, struct saved_syn);
 } saved_syns SEC(".maps");
 
-/* The token buckets of select/limit.h. Writer: data path. */
+/* The token buckets that limit the rate of new connections, see select/limit.h. Writer: data path. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 65536);
@@ -159,7 +160,10 @@ struct {
 	__type(value, __u64);
 } target_limits SEC(".maps");
 
-/* When this host's addresses were announced, in jiffies. See two_masters.h. Writer: data path. */
+/*
+ * The time, in jiffies, when another host last announced one of this host's addresses by ARP or neighbour discovery.
+ * See two_masters.h. Writer: data path.
+ */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 4096);

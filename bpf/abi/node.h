@@ -41,8 +41,8 @@ WEIR_ASSERT_SIZE(struct link, 8);
 struct retiring_link {
 	__u32 interface;
 	/*
-	 * A proxy ID, or 0. The data path looks up only the key with 0 here. The map also has a key for each proxy that
-	 * used the interface, so that user space can recover these IDs after a restart.
+	 * A proxy ID, or 0. The data path looks up only keys in which this field is 0. The map also has one key for
+	 * each proxy that used the interface, so that user space can recover those proxies' IDs after a restart.
 	 */
 	__u32 proxy;
 };
@@ -67,8 +67,8 @@ WEIR_ASSERT_SIZE(struct own_address, 20);
 /*
  * A key of the map "announcements", see two_masters.h. There are two kinds:
  *
- * - With only the interface: another host has announced the address there.
- * - With the interface and a MAC: the request of the neighbour with that MAC was dropped.
+ * - A key whose MAC is zero records that another host has announced the address on this interface.
+ * - A key with a MAC records that this host has dropped that neighbour's ARP request or neighbour solicitation.
  */
 struct announcement_key {
 	struct own_address address;
@@ -122,9 +122,9 @@ struct settings {
 	/* The maximum number of this node's own flows. The table can also hold this many replicas of peers' flows. */
 	__u32 max_flows;
 	/*
-	 * The number of flows at which the table counts as nearly full. With this many flows in total, no UDP or DSR
-	 * (direct server return) flows are added. With this many flows other than UDP and DSR, a client's RST is
-	 * trusted and expires its flow early.
+	 * The number of flows at which the table counts as nearly full. Once the total reaches this number, no more UDP
+	 * or DSR (direct server return) flows are added. Once the other flows alone reach it, a client's RST expires
+	 * its flow early, although the RST may be forged.
 	 */
 	__u32 high_watermark;
 	__u32 trace_until;   /* packets are traced until this time, see trace.h; 0: tracing is off */
@@ -161,13 +161,14 @@ struct settings {
 	__u32 udp_retention;
 	__u64 local_macs[LOCAL_MAC_SLOTS]; /* caches one MAC per interface from the map "local_macs"; the array index is the interface index modulo 16 */
 	/*
-	 * A hint for the fast path. Bit n is set if a :per-datagram listener has had a datagram for a port with
-	 * port % 64 == n. The data path sets the bits itself. A stale bit costs only a lookup of the listener.
+	 * A hint for the fast path. The data path sets bit (destination port % 64) when a :per-datagram listener
+	 * receives a datagram. A stale bit is harmless: it costs only a lookup of the listener.
 	 */
 	__u64 datagram_ports;
 	/*
-	 * Another such hint. A bit is set if an IPv4 listener that hashes to it has forwarded to an IPv6 target, see
-	 * cross_family_bit(). A wrong bit costs only some more comparisons in the flow table.
+	 * A hint for the fast path. Each IPv4 listener hashes to one bit, see cross_family_bit(). The bit is set once
+	 * the listener has forwarded to an IPv6 target. A wrong bit costs only a few more comparisons in the flow
+	 * table.
 	 */
 	__u64 cross_family_listeners;
 };
@@ -230,7 +231,7 @@ WEIR_ASSERT_SIZE(struct event, 128);
 struct expiry {
 	struct bpf_timer timer;
 	__s64 flows; /* the number of this node's own flows; a flow counts from when it is established until freed */
-	/* How many of "flows" use UDP or direct server return. Their client addresses could be forged. */
+	/* The number of this node's flows that use UDP or direct server return, and so may have forged clients. */
 	__s64 datagrams;
 	__u64 expired;	 /* flows that were freed since the map was created */
 	__u64 slices;	 /* how often the timer has fired */

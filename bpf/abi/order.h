@@ -46,7 +46,7 @@ enum order_work {
 enum order_result {
 	ORDER_ABSENT = 0,  /* the flow is not in the table, or its owner differs from the owner in the command */
 	ORDER_DONE = 1,
-	ORDER_KEPT = 2,    /* this node keeps its own copy of the flow; ORDER_CLAIM removes the peer's replica */
+	ORDER_KEPT = 2,    /* this node keeps its own flow; ORDER_CLAIM then removes the replica of the peer's flow */
 	ORDER_REFUSED = 3, /* the table has no space for the flow; ORDER_CLAIM then leaves the replica in place */
 	ORDER_UNKNOWN = 4, /* this node does not have the flow's target, so the replica is stored but cannot be taken over */
 	ORDER_OUTDATED = 5, /* the flow was not stored, because another peer owns a newer connection from the same client port */
@@ -85,7 +85,7 @@ struct flow_order {
 	__u32 index;   /* the target's index */
 	union {
 		__u32 acknowledgment;  /* the value of flow.acknowledgment */
-		__u32 sequence_offset; /* flow.sequence_offset if SYN-proxied (scales != 0); used by all commands */
+		__u32 sequence_offset; /* flow.sequence_offset of a SYN-proxied flow; used by all commands */
 	};
 	__u32 first_sequence; /* for a half-open flow: the sequence number of the client's first byte, see mode/proxy_protocol.h */
 	struct tunnel tunnel; /* the value of flow.tunnel; used by all commands */

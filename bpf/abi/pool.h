@@ -18,7 +18,8 @@ struct load {
 	__s32 active;	  /* the number of open connections, see is_open() in flow/state.h */
 	__u32 limit;	  /* the target's :max-connections, written by user space; 0: no limit */
 	__u32 second;	  /* the time of the last SYN, in seconds */
-	__s32 pending[2]; /* incomplete handshakes that began at time "second" ([0]) and at "second" - 1 ([1]) */
+	/* Counts incomplete handshakes. [0]: those that began during "second". [1]: those of the second before. */
+	__s32 pending[2];
 	__u32 pad[11];
 };
 WEIR_ASSERT_SIZE(struct load, 64);

@@ -21,8 +21,8 @@
  * - PASSED_REWRITTEN: the kernel gets it translated, and does what a router does (ARP, ICMP, options, fragmentation).
  * - FORWARDED: it is sent as usual, and the reason is only counted.
  * - DROPPED: it is discarded, and for some reasons answered with an RST or an ICMP error (TOO_BIG, for example).
- * - DROPPED_ELSEWHERE: operators see it as DROPPED, but the reason is only a counter and does not itself cause the
- *   drop. It is never passed to refuse(), and is_drop() returns false for it.
+ * - DROPPED_ELSEWHERE: the packet is dropped for another cause, and this reason only counts it. Operators see the
+ *   verdict as DROPPED. The reason is never passed to refuse(), and is_drop() returns false for it.
  * - TAKEN: SNI routing has consumed it. SNI routing answers the client itself until it has a target, see sni/bind.h.
  *
  * To add a reason, append a row here and another in docs/reasons.md. AbiCheckTest prints the new ABI hash. Never
@@ -85,7 +85,7 @@
 	X(NO_TARGET, 26, DROPPED, BAD, "All weights of the group are zero, or the target was removed: see the reasons in the table of targets.") \
 	/* The group has targets, but none in the client's address family. */ \
 	X(NO_TARGET_OF_FAMILY, 27, DROPPED, BAD, "The group has no target of the clients’ address family (IPv4 or IPv6): add one.") \
-	/* Replies would be ambiguous: this client port already reaches every candidate target via another VIP. */ \
+	/* This client port is connected to each usable target via another VIP, so replies would be ambiguous. */ \
 	X(REPLY_TAKEN, 28, DROPPED, BAD, "A client uses one port for two listeners, and no other target is free. It is served once the first connection ends.") \
 	/* A link-local target's interface is gone, or the packet is too big or has IP options or two VLAN tags. */ \
 	X(LINK_UNREACHABLE, 29, DROPPED, BAD, "A link-local target’s interface is gone, or does not accept these packets.") \
@@ -99,7 +99,7 @@
 	X(OWN_CLIENT, 33, DROPPED, WARN, "No target can answer these clients: they are the only target themselves, or use a loopback address.") \
 	/* An operator, :on-unhealthy or :on-idle has ended the packet's connection; both ends get an RST. */ \
 	X(ENDED, 34, DROPPED, HARMLESS, "Segments of connections that were deleted or reset on purpose. Both ends get an RST.") \
-	/* A packet from the network has a loopback address, or enough VLAN 0 tags to hide one from the parser. */ \
+	/* A packet from the network has a loopback address, or too many VLAN 0 tags to check its addresses. */ \
 	X(LOOPBACK, 35, DROPPED, WARN, "Packets from the network with a loopback address: they are forged.") \
 	/* A client bypassed the VIP and addressed a protected target directly. */ \
 	X(PROTECTED, 36, DROPPED, WARN, "Hosts tried to reach targets directly, bypassing the listeners.") \
@@ -147,9 +147,9 @@
 	X(HEADER_PENDING, 57, DROPPED, HARMLESS, "Packets that would have reached the target before the PROXY header, or opened a connection without it. They are retransmitted.") \
 	/* The packet's flow may appear shortly, because another CPU is inserting it or an upgrade is copying it. */ \
 	X(FLOW_PENDING, 58, DROPPED, HARMLESS, "Packets whose connection was just being stored or moved. They are retransmitted.") \
-	/* During a flood, a SYN got a challenge ACK to verify its source. The client's RST reply counts too. */ \
+	/* A SYN got a challenge ACK to verify its source during a flood, or a client's RST answered that ACK. */ \
 	X(SYN_CHALLENGED, 59, DROPPED, WARN, "During a SYN flood, clients must prove their address before they get a source port. Real clients do so at once.") \
-	/* A client packet came before the SYN-ACK. It could reach an old connection on the full NAT source port. */ \
+	/* Full NAT: a client's packet preceded the SYN-ACK, and could reach the source port's old connection. */ \
 	X(BEFORE_HANDSHAKE, 60, DROPPED, HARMLESS, "Client packets before the end of the handshake, which could reach an earlier connection with the same source port.") \
 	/* An :allow or :deny list refuses the client. */ \
 	X(DENIED, 61, DROPPED, HARMLESS, "New connections blocked by :allow or :deny.") \

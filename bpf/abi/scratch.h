@@ -46,10 +46,10 @@ struct flow_entry {
 	/* the full addresses, always set; the flow table stores them only for flows with an IPv6 address */
 	struct flow_addresses addresses;
 	struct flow_home home;
-	__s32 id;	 /* a hint: the likely id of the flow's record in the flow table; lookups try this id first */
+	__s32 id;	 /* the likely id of the flow's record in the flow table; lookups try this id first */
 	/*
-	 * a hint: the states that this client's records may be in, one bit per enum flow_state; lookups skip other
-	 * states
+	 * The states that this client's records may be in, as one bit per enum flow_state. A lookup for any other state
+	 * fails at once, without searching the table.
 	 */
 	__u16 states;
 	__u16 direction; /* the enum direction of the packet that the key was built from */
@@ -105,7 +105,7 @@ struct choice {
 	__u32 group;
 	__u16 is_by_client; /* the slot was chosen by the client's address alone */
 	__u16 has_turn;	    /* true if the round robin counter chose the slot, see select/pool.h */
-	/* the client's key in the cache "first_choices" while it has no session persistence entry yet; otherwise 0 */
+	/* the client's key in the cache "first_choices"; 0 unless the client still needs a session persistence entry */
 	__u32 client;
 };
 WEIR_ASSERT_SIZE(struct choice, 24);
@@ -114,14 +114,14 @@ struct scratch {
 	struct packet packet;
 	struct flow_entry entry;
 	struct rewrite rewrite;
-	/* a snapshot of the first 8 bytes (client, state and flags) of the flow record "id", taken at the lookup */
+	/* the first 8 bytes (client, state and flags) of the packet's flow record, as they were at the lookup */
 	__u64 word;
 	/* the id of the packet's flow if that flow is confirmed (established, closing or silent); otherwise NO_FLOW */
 	__s32 id;
 	union {
 		/*
-		 * enum reason: why the packet is refused. STEP_RESELECT tries another target first, and refuses only if
-		 * there is none
+		 * Why the packet is refused (enum reason). With STEP_RESELECT, the reason applies only if no other
+		 * target can take the flow.
 		 */
 		__u16 reason;
 		/* enum reason, set with STEP_SEND: why the packet cannot be redirected straight to its next hop */

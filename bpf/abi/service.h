@@ -38,7 +38,7 @@ WEIR_ASSERT_SIZE(struct range_key, 28);
 enum service_flag {
 	SERVICE_ROUTES = 1,	/* the listener has routes that select a target group by the client's address */
 	SERVICE_PERSISTENT = 2, /* the client's address alone chooses the target */
-	SERVICE_HAS_VIP = 4,	/* the listener has a VIP; it adopts connections that began on another node */
+	SERVICE_HAS_VIP = 4,	/* the listener has a VIP, and so can continue connections that began on another node */
 	SERVICE_SAME_PORT = 8,	/* multi-port listener: a target without a port gets the port that the client used */
 	SERVICE_REJECT = 16,	/* :when-no-target :reject */
 	SERVICE_SNI = 32,	/* the listener is for TCP and has SNI routes */
@@ -74,7 +74,8 @@ struct service {
 	__u8 sources[2 * FAMILY_SOURCES]; /* the :source-addresses, as indices in the map "sources"; the first half is for IPv4, the second for IPv6 */
 	/*
 	 * With SERVICE_CROSS_FAMILY: the listener's first IPv4 and first IPv6 VIP, as indices in the map "sources".
-	 * They can be the source address for clients of the other family. 0: the listener has no VIP of that family.
+	 * When a client and its target differ in address family, the VIP of the target's family can serve as the
+	 * translated source address. 0: the listener has no VIP of that family.
 	 */
 	__u8 vips[2];
 	__u8 pad[2];

@@ -13,7 +13,7 @@ enum source_number {
 	SOURCE_VIP = 255, /* the source address is the flow's VIP */
 };
 
-/* The value of port_slot.flow from the reservation of a port until its flow is in the flow table. */
+/* The value of port_slot.flow while a port is reserved, but its flow is not yet in the flow table. */
 #define PORT_RESERVED 0xffffffffu
 
 /*
@@ -36,8 +36,9 @@ struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* incremented whenever a slot of this set is reserved */
 	/*
-	 * A hash of the last client address that hashed to this set and answered a SYN challenge. The answer proves
-	 * that the address is not spoofed. See flow/syn_challenge.h.
+	 * Identifies the last client that proved its address is not spoofed, by answering a SYN challenge. The value is
+	 * a hash of that address. The address also selects the set in which the value is stored. See
+	 * flow/syn_challenge.h.
 	 */
 	__u32 proof;
 };

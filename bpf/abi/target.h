@@ -69,7 +69,7 @@ enum handshake_event {
 	HANDSHAKE_EVENTS,
 };
 
-/* One proxy's part of the five handshake counters in struct target_counters. */
+/* The handshake counters for one proxy and one target. struct target_counters has the sums over all proxies. */
 struct handshake_counts {
 	__u64 events[HANDSHAKE_EVENTS]; /* by enum handshake_event */
 };
@@ -89,7 +89,7 @@ struct target_counters {
 	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* the packets and bytes of each proxy in the array "proxies" */
 	__u64 connections;	  /* the total number of flows that have been confirmed */
 	__s64 active;		  /* the current number of established and closing flows; for open connections, see struct load */
-	__s64 half_open;	  /* flows now unconfirmed, even if only because the table is full (FLOW_GUEST) */
+	__s64 half_open;	  /* the current number of unconfirmed flows, including those in FLOW_GUEST */
 	__u64 syns;		  /* new TCP connections sent to the target, not counting retransmissions */
 	__u64 handshakes;	  /* completed handshakes */
 	__u64 handshake_resets;	  /* SYNs that the target answered with an RST */

@@ -20,7 +20,7 @@ enum confirm_result {
 	CONFIRM_TABLE_FULL,
 };
 
-/* Frees a half-open flow or a replica of a peer's flow. Another flow with the same key is about to be confirmed. */
+/* Frees a half-open flow or a replica of a peer's flow, to make way for another flow with the same key. */
 __noinline int remove_duplicate(__u32 id, __u64 word)
 {
 	const struct flow *flow = flow_at(id);
@@ -181,8 +181,9 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
 	/*
-	 * A UDP flow keeps its start time. In persistence.h, the newest flow decides a client's target, so a later
-	 * start time would let this flow override flows that really are newer.
+	 * Confirmation resets the start time of a TCP flow, but not of a UDP flow. Session persistence binds a client
+	 * to the target of its newest flow. With a reset start time, a UDP flow would win over flows that began after
+	 * it.
 	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);

@@ -7,9 +7,9 @@
  *
  * The records are needed in two cases.
  *
- * First, a target may answer a SYN with a bare ACK. The target then still has an old connection from that client port,
- * usually in TIME-WAIT. Normally the client must receive the ACK, so that it resets the old connection (RFC 9293
- * section 3.5.1). But if the old connection is a direct one, it must not be reset.
+ * First, a target may answer a SYN with a bare ACK. That means that the target still has an old connection from the
+ * client's port, usually in TIME-WAIT. Normally the client must receive the ACK, so that it resets the old connection
+ * (RFC 9293 section 3.5.1). But if the old connection is a direct one, it must not be reset.
  *
  * Second, the SYN-ACK of a new direct connection may match a flow that is left over from a connection to the VIP. That
  * SYN-ACK must not be translated.

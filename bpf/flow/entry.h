@@ -20,7 +20,10 @@ static __always_inline void entry_locate(struct flow_entry *entry, const struct 
 	entry->states = ANY_STATE;
 }
 
-/* Returns the salt of flow_home() for a flow in FLOW_PER_DATAGRAM. "address" is the target's address_word(). */
+/*
+ * Hashes a target's address and port. For a flow in FLOW_PER_DATAGRAM, the result is passed to flow_home() as its salt.
+ * "address" is the target's address, folded to 32 bits by address_word().
+ */
 static __always_inline __u64 target_salt(const struct settings *settings, __be32 address, __be16 port)
 {
 	return hash_mix(settings->table_key, (__u64)address << 16 | port);
@@ -28,7 +31,8 @@ static __always_inline __u64 target_salt(const struct settings *settings, __be32
 
 /*
  * Like entry_locate(), but for a flow in FLOW_PER_DATAGRAM. One client port has such a flow for each target, so the
- * target is hashed too. Otherwise a large pool would overfill the client's bucket.
+ * target is hashed too. Otherwise all these flows would hash to one bucket, and a group with many targets would
+ * overfill it.
  */
 __noinline int entry_locate_by_target(struct flow_entry *entry)
 {

@@ -81,8 +81,9 @@ static __always_inline bool is_free(const struct flow_bucket *bucket, __u64 way,
 }
 
 /*
- * Chooses the position in the bucket for a new record. Lookups try the hashed position and its neighbour first, so a
- * free one of these two is preferred. If both are taken, returns the least recently used position.
+ * Chooses the position in the bucket for a new record. Lookups first try the position that the hash selects, and then
+ * its neighbour. So this function uses one of those two positions if it is free. If both are taken, returns the least
+ * recently used position.
  */
 static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, const struct flow_entry *entry)
 {

@@ -20,7 +20,7 @@ static __always_inline bool has_timed_out(const struct flow *flow, const struct 
 	return is_in(HALF_OPEN, flow->state) && elapsed(flow->seen, now) > half_open_timeout(settings, flow);
 }
 
-/* Returns 0 if two flows have the same translated source address and port, or if neither has one. */
+/* Returns 0 if two flows have the same translated source address and port, or if neither uses source NAT. */
 static __always_inline __u64 source_difference(const struct flow *one, const struct flow *other)
 {
 	const __u32 source = offsetof(struct flow, source_port);
@@ -146,8 +146,9 @@ struct established_key {
 };
 
 /*
- * Returns the record if it matches this key, or else NULL. The returned pointer also acts as a read barrier: the
- * record's other fields are loaded only after its first 8 bytes, which hold its state.
+ * Returns the record if it matches this key, or else NULL. The returned pointer has a data dependency on the record's
+ * first 8 bytes, which hold its state. So the CPU cannot read other fields through that pointer before it has read the
+ * state.
  */
 static __always_inline struct flow *match_established(struct flow *flow, const struct established_key *key,
 						      enum direction direction)

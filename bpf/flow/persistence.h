@@ -69,9 +69,9 @@ __noinline int persistence_note(__u32 id)
 		/*
 		 * Extend the entry if it names this flow's server.
 		 *
-		 * An entry that the operator has cleared stays in the table with family 0. Flows that began before it
-		 * was cleared extend it too. Otherwise the cleared entry would expire, and such a flow would bind the
-		 * client to its old server again.
+		 * An entry that the operator has cleared stays in the table with family 0. A flow that began before the
+		 * clearing extends that cleared entry too. Otherwise the cleared entry would expire, and the old flow
+		 * would bind the client to its old server again.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

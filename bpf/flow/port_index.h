@@ -279,8 +279,9 @@ static __always_inline int slot_reserve(struct port_set *set, __u32 position, un
 }
 
 /*
- * Reserves a slot for a key, and returns its position. The caller must then call port_publish(). Returns NO_SLOT if the
- * key belongs to a flow other than "id", if the set is full, or if another CPU won the race.
+ * Reserves a slot of the port index for a key, and returns the slot's position. The caller must then call
+ * port_publish(). Returns NO_SLOT if the key belongs to a flow other than "id", if the set is full, or if another CPU
+ * won the race.
  */
 __noinline int port_reserve(struct port_key *key, __u32 id)
 {
@@ -306,8 +307,9 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 }
 
 /*
- * The fast path's version of port_reserve(). It does not find out whose flow a slot with the same port belongs to. So
- * it returns NO_SLOT unless the set has at most one such slot, and that slot is SLOT_VACANT.
+ * The fast path's version of port_reserve(). It compares only the slots' port numbers, and not their flows' addresses.
+ * So it gives up and returns NO_SLOT if several slots of the set have this port, or if the one slot that has it is not
+ * SLOT_VACANT.
  */
 static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home, __be16 port)
 {

@@ -26,7 +26,7 @@ static __always_inline void probe_inherited(struct flow *flow)
 /*
  * Schedules new keepalive probes if the flow was taken over from a peer. Call this function when one endpoint sends a
  * FIN or an RST. The other endpoint may have sent its own FIN earlier, through the peer. Earlier probes could not
- * reveal that FIN, because a half-closed connection still answers probes.
+ * reveal the missed FIN, because a half-closed connection still answers probes.
  */
 static __always_inline void probe_again_if_inherited(struct flow *flow)
 {

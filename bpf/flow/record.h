@@ -115,8 +115,8 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 	target = bucket->flows[way].target;
 	owner = bucket->flows[way].owner;
 	/*
-	 * The reply key contains the target. So if another CPU has changed the flow's target since the entry was read,
-	 * the second has_key() fails and the entry is not written. A removal skips that check.
+	 * The second has_key() compares the target. So the entry is not written if another CPU has changed the flow's
+	 * target since the entry was read. When the record is being removed (FLOW_NONE), the target is not compared.
 	 */
 	same = has_key(bucket, way, entry, DIRECTION_FORWARD, states) &&
 	       (entry->flow.state == FLOW_NONE || has_key(bucket, way, entry, DIRECTION_REPLY, states));
@@ -148,7 +148,7 @@ static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 		return true;
 	id = flow_search(entry, DIRECTION_FORWARD, states);
 	if (id < 0)
-		return false; /* keep entry->id for track_close_after_race() */
+		return false; /* leave entry->id unchanged, because track_close_after_race() needs it */
 	entry->id = id;
 	return record_store(entry, states);
 }

@@ -31,7 +31,7 @@ static __always_inline __u32 retries_of(const struct flow *flow)
 		       0;
 }
 
-/* Returns the value of flow.retries for the attempt at the next target. */
+/* Returns the value that flow.retries must have when the SYN is retried on the next target. */
 static __always_inline __u32 retries_after(const struct flow *flow)
 {
 	__u32 retries = retries_of(flow);
@@ -50,15 +50,16 @@ static __always_inline bool was_tried(__u32 retries, __u32 target)
  * Whether a retransmitted SYN must go to another target. This is the case if the target has refused the first SYN, or
  * has not answered for half a second. A SYN that is repeated sooner is treated as a duplicate.
  *
- * With session persistence, the first target has 1.5 seconds, so it also gets the first retransmission. Otherwise one
- * lost packet, as during a failover, would cost the client its session.
+ * With session persistence, the first target gets 1.5 seconds to answer, so the client's first retransmission still
+ * goes to that target. Otherwise one lost packet, as during a failover, would cost the client its session.
  */
 static __always_inline bool is_retry_due(const struct scratch *scratch, const struct settings *settings)
 {
 	const struct flow *flow = &scratch->entry.flow;
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
-	bool has_time = settings->syn_timeout > 3 * settings->hz; /* the second retransmission can take 3 s */
+	/* A retry after 1.5 s relies on the client's second retransmission, which can come 3 s after the first SYN. */
+	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
 
 	return retries_of(flow) &&

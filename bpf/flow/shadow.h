@@ -12,7 +12,7 @@
 
 /*
  * Whether the flow's listener accepts several ports. Such a listener forwards a packet to the port that the client
- * connected to. A target with a configured port overrides this.
+ * connected to. The exception is a target with a configured port, which gets all packets on that port.
  */
 static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 {

@@ -314,9 +314,9 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 
 /*
  * Whether the flow is a TCP connection of a proxy with :on-idle :reset. A flow that was taken over from a dead peer is
- * exempt until its first packet on this node: if only the peer's process has died, the peer's data path may still be
- * forwarding the connection. If the peer's host has died, the answer to an endpoint probe (flow/probe.h) ends the
- * exemption.
+ * exempt until this node sees one of its packets. Such a flow may only seem idle: if just the peer's process has died,
+ * the peer's data path may still be forwarding the connection. If the peer's whole host has died, the answer to a
+ * keepalive probe (flow/probe.h) arrives here and ends the exemption.
  */
 static __always_inline bool resets_when_idle(const struct flow *flow, const struct settings *settings)
 {
@@ -327,7 +327,7 @@ static __always_inline bool resets_when_idle(const struct flow *flow, const stru
 
 /*
  * Whether :on-idle :reset applies to a flow whose timestamp is this many jiffies old. Packets update the timestamp only
- * once a second, so the connection may have been idle for a second less.
+ * once a second, so the real idle time may be up to a second shorter than "idle".
  */
 static __always_inline bool is_due_for_idle_reset(const struct flow *flow, __u32 idle, const struct settings *settings)
 {

@@ -30,9 +30,10 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Returns a pointer to the field that records when this client address last answered a SYN challenge. Sets *present to
- * a hash of the address plus the number of the current period of PROOF_SECONDS. A correct answer stores that value in
- * the field. So the field equals *present if the client answered in the current period.
+ * Returns a pointer to the field that records when this client address last answered a SYN challenge. Time is divided
+ * into periods of PROOF_SECONDS. Sets *present to hash(address) + the current period's number. When a client answers
+ * correctly, that value is stored in the field. So the field equals *present if the client answered in the current
+ * period.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {

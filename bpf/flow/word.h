@@ -68,8 +68,8 @@ static __always_inline bool same_client(__u64 word, __u64 other)
  * Validates a lock-free read of a flow record, like a seqlock's retry check. Returns whether the record still belongs
  * to the same client. "word" is the record's first 8 bytes, as read earlier.
  *
- * The caller must compute "digest" from every field that it has read. The address of the reload depends on "digest", so
- * even arm64 cannot reorder the reload before the reads of those fields.
+ * The caller must compute "digest" from every field that it has read. This function reloads the first 8 bytes from an
+ * address that depends on "digest". So even arm64 cannot do that reload before it has read those fields.
  */
 static __always_inline bool flow_is_unchanged(const struct flow *flow, __u64 word, __u64 digest)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * The functions that a hook (XDP or TC) supplies to the pipeline. hook/xdp.h defines all of them, for programs that
- * define HOOK_XDP in their first line. hook/tc.h defines those that all TC programs share. Each TC program defines the
- * last section, "Program-specific functions", itself.
+ * define HOOK_XDP in their first line. hook/tc.h defines those that all TC programs share. The functions under
+ * "Program-specific functions" below are defined by each TC program.
  */
 #ifndef WEIR_HOOK_HOOK_H
 #define WEIR_HOOK_HOOK_H

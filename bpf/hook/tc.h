@@ -111,7 +111,8 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	if (options && bpf_skb_adjust_room(context, -options, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
 		return false;
 	/*
-	 * Zeroing the IPv6 header removes it from skb->csum. An IPv4 header sums to zero anyway, unless it had options.
+	 * Zero the old IP header, to subtract it from skb->csum (the checksum of the whole packet). An IPv4 header
+	 * already sums to zero, so it needs this step only if options have just been removed from it.
 	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :
@@ -124,7 +125,8 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 
 /*
  * Prepares a packet for translation to the other address family. Returns false if it cannot be translated. IPv6
- * requires a UDP checksum, so a missing one is computed. That is impossible for a fragment (RFC 7915 section 4.5).
+ * requires a UDP checksum, so a missing checksum is computed. A fragmented datagram without a checksum cannot be
+ * translated (RFC 7915 section 4.5).
  */
 __noinline bool prepare_other_family(hook_context *context, struct packet *packet)
 {
@@ -145,7 +147,7 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 	if (!scratch || !settings)
 		return STEP_DEFER;
 	packet = &scratch->packet;
-	/* Most packets have no obstacle in any mode, so skip the call for them. */
+	/* Most packets can be redirected straight to their next hop. Skip the call of obstacle_of() for those. */
 	if (is_fragment(packet) || hop_obstacle(packet, &scratch->rewrite.hop))
 		obstacle = obstacle_of(context, packet, &scratch->rewrite);
 	scratch->obstacle = obstacle;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * The XDP hook. It forwards unfragmented TCP and UDP packets whose next hop is known, without a socket buffer. It
- * passes everything else unchanged to weir_ingress, which is attached to the same interface. That includes packets with
- * other headers, fragments, ICMP, and packets for an interface that accepts no XDP frames or for a neighbour whose MAC
- * is unknown.
+ * passes everything else unchanged to weir_ingress, which is attached to the same interface. That includes fragments,
+ * ICMP and packets with other headers. It also includes packets whose outgoing interface accepts no XDP frames, or
+ * whose next hop's MAC is unknown.
  */
 #ifndef WEIR_HOOK_XDP_H
 #define WEIR_HOOK_XDP_H

@@ -44,9 +44,9 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * Set a translated source address, but leave the translated source port 0. No lookup of a reply matches this
-	 * combination. So two DSR flows never conflict, even if they lead from the same client port to the same target
-	 * through different VIPs.
+	 * Give the flow a translated source address, but leave its translated source port 0. No real reply has this
+	 * combination, so lookups in the reply direction never find a DSR flow. So two DSR flows never conflict, even
+	 * if they lead from the same client port to the same target through different VIPs.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so don't blame the target for a timeout */

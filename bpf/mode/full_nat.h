@@ -50,11 +50,11 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * A target on this host may be its own client, as when a Kubernetes node calls its own API server. Such a flow
-	 * needs a translated source in order to survive a failover. Once a peer has the VIP, the client's packets go to
-	 * that peer, which forwards them back here. Without translation, they would arrive with this host's address as
-	 * their source, and the kernel would drop them. Loopback clients are exempt, because their packets never leave
-	 * this host.
+	 * The client and the target may both be on this host, as when a Kubernetes node calls its own API server. Such
+	 * a flow needs a translated source in order to survive a failover. Once a peer has the VIP, the client's
+	 * packets go to that peer, which forwards them back here. Without translation, the packets would arrive with
+	 * this host's address as their source, and the kernel would drop them. Loopback clients are exempt, because
+	 * their packets never leave this host.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
@@ -74,9 +74,9 @@ static __always_inline __u8 vip_for_other_family(const struct service *service, 
 }
 
 /*
- * Sets up a new flow for full NAT and chooses its source address. The packet's original destination can be the source
- * only if that address belongs to this host. A wildcard listener also accepts packets that are addressed to other
- * hosts, so its destination addresses must be checked. may_be_local is false if the target is known to be on another
+ * Sets up a new flow for full NAT and chooses its source address. The address that the client connected to can serve as
+ * the translated source, but only if it belongs to this host. That must be checked for a listener without a VIP, which
+ * also accepts packets that are addressed to other hosts. may_be_local is false if the target is known to be on another
  * host.
  */
 static __always_inline enum reason full_nat_begin(struct flow_entry *entry, const struct service *service,
@@ -94,8 +94,8 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	/*
 	 * Use the VIP as the source in two cases:
 	 * - The VIP is in the target's subnet.
-	 * - The target is on this host, so no route supplies a source address. The target can reach the VIP, because
-	 *   here it is also the client that connected to the VIP; see translates_source().
+	 * - The target is on this host, so no route supplies a source address. A local target gets full NAT only if it
+	 *   is its own client (see translates_source()). It has connected to the VIP, so it can reach the VIP.
 	 */
 	if (!crosses &&
 	    (is_in_network_of(target, entry->addresses.vip) ||

@@ -22,7 +22,7 @@ static __always_inline bool mode_has_plain_handshake(const struct flow *flow)
 	       flow->answered == (is_dsr(flow) ? ANSWERED_UNPROVEN : 0);
 }
 
-/* Whether all flows of a listener have MODE_NAT, without any option. */
+/* Whether a listener uses only plain NAT, without SNI routing, hairpin or the PROXY protocol. */
 static __always_inline bool mode_is_plain_listener(const struct service *service)
 {
 	return !(service->flags & (SERVICE_SNI | SERVICE_DSR | SERVICE_FULL_NAT | SERVICE_HAIRPIN | SERVICE_PROXY_V1 |
@@ -161,7 +161,10 @@ static __always_inline int mode_reserve_source(hook_context *context, struct scr
 	return port_allocate(scratch, tcp ? bpf_ntohl(tcp->seq) : 0, settings);
 }
 
-/* Gives a full-NAT flow a random source port, or 0, without checking that the port is free. */
+/*
+ * Gives a full-NAT flow a random source port, without checking that the port is free. The port is set to 0 if the
+ * random number is not an allowed source port.
+ */
 static __always_inline void mode_guess_source(struct flow_entry *entry, const struct settings *settings)
 {
 	entry->flow.source_port = bpf_htons(random_source_port(settings));
@@ -306,9 +309,9 @@ static __always_inline bool mode_reply_confirms(hook_context *context, const str
 }
 
 /*
- * Whether a target's packet acknowledges the client's FIN. This ACK shows that the target has closed, so that the
- * client's next SYN may replace the flow at once. Always false for an SNI-routed (spliced) flow, which is never
- * replaced by a SYN alone, but only by a completed handshake.
+ * Whether a target's packet acknowledges the client's FIN. Together with the target's own FIN, this ACK shows that the
+ * target has closed the connection. The client's next SYN may then replace the flow at once. Always false for an
+ * SNI-routed (spliced) flow, because only a completed handshake may replace such a flow.
  */
 static __always_inline bool mode_acknowledges_fin(hook_context *context, const struct packet *packet,
 						  const struct flow *flow)

@@ -32,7 +32,8 @@ static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct f
 		.sequence_offset = flow->sequence_offset,
 		.scales = flow->scales,
 	};
-	if (mode & MODE_CROSS_FAMILY) /* all addresses are then stored in full, the IPv4 ones padded with zeros */
+	/* A cross-family flow stores all addresses in IPv6 size. Its IPv4 addresses are padded with zeros. */
+	if (mode & MODE_CROSS_FAMILY)
 		family = FAMILY_V6;
 	if (mode == MODE_DSR)
 		dsr_rewrite(rewrite, flow, addresses, family);
@@ -43,8 +44,8 @@ static __always_inline void mode_rewrite(struct rewrite *rewrite, const struct f
 }
 
 /*
- * The fast path's version of mode_rewrite(), for a record in the flow table. A full-NAT reply was found by its
- * destination, which is the flow's source address and port. Taking both from the packet saves a map lookup.
+ * The fast path's version of mode_rewrite(), for a record in the flow table. The destination of a full-NAT reply equals
+ * the flow's translated source address and port. So this function reads them from the packet, which saves a map lookup.
  */
 static __always_inline void mode_rewrite_fast(struct rewrite *rewrite, const struct flow *flow,
 					      const struct packet *packet, enum direction direction,

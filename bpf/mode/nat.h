@@ -80,8 +80,8 @@ static __always_inline bool nat_note_early_fin(hook_context *context, const stru
  * Applies a client's packet to its half-open flow, and returns whether the packet confirms the flow.
  *
  * A TCP flow is confirmed when the client acknowledges the target's SYN-ACK. A client's RST may be forged, so it
- * removes the flow only during the handshake, when the client's next SYN can open the flow again. An RST never removes
- * a FLOW_GUEST flow, which is unconfirmed only because the table was full.
+ * removes the flow only during the handshake. A wrong removal is harmless then, because the client's retransmitted SYN
+ * opens the flow again. An RST never removes a FLOW_GUEST flow, which is unconfirmed only because the table was full.
  *
  * UDP has no handshake that verifies the client's address. A UDP flow is confirmed by a datagram that follows a reply,
  * or by any datagram at least a second after the first. So neither a single query nor a flood of single datagrams

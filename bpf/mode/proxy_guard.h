@@ -88,9 +88,9 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 /*
  * Records a client's FIN. Call this function before the FIN is applied to the flow.
  *
- * If the client closes first, the data path detects the target's close by the target's FIN and its ACK of the client's
- * FIN. It then sets FLOW_CLOSED_BY_TARGET. GUARD_FIN_TRUSTED means that the guard can rely on that flag. This function
- * sets GUARD_FIN_TRUSTED in either of two cases:
+ * The data path sets FLOW_CLOSED_BY_TARGET once the target has both sent its FIN and acknowledged the client's FIN.
+ * GUARD_FIN_TRUSTED means that the checks in this file can rely on FLOW_CLOSED_BY_TARGET. This function sets
+ * GUARD_FIN_TRUSTED in either of two cases:
  * - All of the client's FINs had the same sequence number, and the flow is not SYN-proxied (spliced).
  * - The target sent its FIN first.
  */
@@ -136,8 +136,8 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Mark the probe as sent with a nonzero value. may_be_closed() also reads this field, as GUARD_FIN_AGE. So use
-	 * 1, which stands for the lowest age there.
+	 * Any nonzero value in flow->answered marks the probe as sent. But may_be_closed() reads the same field as the
+	 * flow's age at the target's FIN (GUARD_FIN_AGE). So use 1, which encodes the lowest age.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();

@@ -114,8 +114,9 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 
 /*
  * Whether the flow's translated source port conflicts with a listener. The target's replies to that port would then be
- * mistaken for packets from clients. The caller has already checked that some listener uses the port. If the port may
- * belong to a port range, it conflicts only if the flow's source address is the listener's VIP.
+ * mistaken for packets from clients. The caller has already checked that some listener uses the port. If that listener
+ * may have a port range, the port conflicts only if the flow's translated source address is the listener's VIP.
+ * Otherwise the port always conflicts.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -216,11 +217,12 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Frees a source port by ending the flow that holds it. The holder is ended only if the cost is at most "most".
+ * Frees a source port by ending the flow that holds it. That flow (the holder) is ended only if its enum port_cost does
+ * not exceed the parameter "most".
  *
- * "id" is NO_FLOW when the port is for a new connection. Otherwise, "id" is a flow that was copied from a peer or
- * during an upgrade. A copied flow cannot change its port, so it also evicts any holder that is not established,
- * whatever the cost. Nothing happens if the copied flow is itself the holder.
+ * "id" is NO_FLOW when the port is for a new connection. Otherwise, "id" identifies the flow that needs the port, which
+ * was copied from a peer or during an upgrade. A copied flow cannot change its port, so it also evicts any holder that
+ * is not established, whatever the cost. Nothing happens if the copied flow is itself the holder.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)

@@ -30,7 +30,8 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 
 /*
  * Whether the copy of a flow has already ended in the new table. An ended record with the same addresses and ports may
- * belong to another connection. So it counts as the copy only if the two ages differ by at most 1/16 s.
+ * belong to another connection. So the ended record counts as the copy only if its age is within 1/16 s of the original
+ * flow's age.
  */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
 					   const struct settings *settings)
@@ -112,8 +113,8 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * For UDP, acknowledgment shares its memory with target_checked, the time when the target was last checked.
-	 * Some older versions did not set that time, so it is not copied from the old table.
+	 * The field "acknowledgment" is in a union. A UDP flow uses it as target_checked, the time when its target was
+	 * last checked. Some older versions did not set that time, so it is not copied from the old table.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

@@ -69,7 +69,10 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 	return flow->source_port || flow->scales;
 }
 
-/* How late an overloaded peer's report may arrive. The delay makes a replica appear younger than its connection. */
+/*
+ * The longest expected delay of a flow report from an overloaded peer. A report states the flow's age when it was sent,
+ * so a delay makes the replica appear younger than the connection really is.
+ */
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*
@@ -77,11 +80,13 @@ static __always_inline bool has_random_translation(const struct flow *flow)
  * could be about an earlier connection from the same port. It is ignored if the peer's connection is more than half a
  * second older than this node's flow. The half second allows for the report's delay.
  *
- * Two kinds of flows get a margin of MAX_REPORT_DELAY_SECONDS, because endpoint probes may never detect their close:
+ * For two kinds of flows, the margin is MAX_REPORT_DELAY_SECONDS instead of half a second. These flows depend on the
+ * report, because keepalive probes may never detect that they have closed:
  * - A DSR flow that was taken over. Its probes reach only the client. A wrong match is harmless, because a closed DSR
  *   flow still forwards packets.
  * - A flow with a random source port or sequence offset. In full NAT with BGP, the target's replies to the probes go
- *   through the peer. The random value makes a wrong match unlikely.
+ *   through the peer, so this node misses them. A wrong match is unlikely, because the report must have the same random
+ *   value.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

@@ -32,8 +32,8 @@ static __always_inline bool may_be_same_age(const struct flow_order *order, cons
 /*
  * Whether a peer reports a DSR connection as open although this node has seen the client close it. This happens if the
  * peer took over the connection before the report of the FIN arrived. The local flow is then the only record of the
- * close, so it must stay until the peer has received it. Other modes detect the close by probing the target. In
- * full NAT the probes can miss the close; see is_peer_current() and is_closing_here().
+ * close, so the flow must be kept until the peer has learned of the close. Other modes detect the close by probing the
+ * target. In full NAT the probes can miss the close; see is_peer_current() and is_closing_here().
  */
 static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
 					      const struct flow_entry *entry, const struct settings *settings)
@@ -43,8 +43,9 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 }
 
 /*
- * Whether a peer reports a full NAT connection as open although it is closing on this node. The replica must not be
- * stored: it needs the same source port, so it would evict the local flow before the peer has learned of the close.
+ * Whether a peer reports a full NAT connection as open although it is closing on this node. The peer's flow must then
+ * not be stored as a replica. The replica would need the same source port, and so would evict the local flow before the
+ * peer has learned of the close.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)

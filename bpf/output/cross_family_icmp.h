@@ -178,7 +178,10 @@ __noinline int icmp_build(hook_context *context, struct scratch *scratch, struct
 			QUOTED_MAX_BYTES - 1) +
 		1;
 
-	/* answer_ip_header() swaps the addresses, and writes to the start of the buffer. */
+	/*
+	 * Build the quoted IP header with answer_ip_header(). That function swaps source and destination, so pass them
+	 * in reverse. It also writes to the start of the buffer, so move the header into place afterwards.
+	 */
 	__builtin_memcpy(quoted.key.source, scratch->rewrite.source.address, sizeof(quoted.key.source));
 	__builtin_memcpy(quoted.key.destination, scratch->rewrite.destination.address, sizeof(quoted.key.destination));
 	answer_ip_header(answer, &quoted, scratch->quote.key.protocol, payload);

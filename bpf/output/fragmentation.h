@@ -32,8 +32,8 @@ static __always_inline bool is_being_split(const hook_context *context)
 
 /*
  * Lowers the segment size of a TCP GSO packet, so that its segments need no fragmentation. No BPF helper sets that size
- * directly. But adding room lowers it by the same amount, and removing the room with BPF_F_ADJ_ROOM_FIXED_GSO does not
- * raise it again.
+ * directly. But inserting n bytes with bpf_skb_adjust_room() lowers the size by n. Removing those bytes with
+ * BPF_F_ADJ_ROOM_FIXED_GSO then leaves the size at its lower value.
  */
 static __always_inline bool shrink_segments(hook_context *context, const struct packet *packet, __u32 mtu)
 {
@@ -58,12 +58,18 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_SIZE] = (min_u32(mtu, ANSWER_LENGTHS) - header) & -FRAGMENT_UNIT;
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
-	/* Generic XDP sees the injected packet, but not its mark. Flag it as a fragment, which XDP leaves to TC. */
+	/*
+	 * Generic XDP sees the injected packet, but cannot read the mark in skb->cb. Set the More Fragments flag, so
+	 * that XDP passes the packet on to TC.
+	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;
 		ip->check = checksum_apply(ip->check, IPV4_MORE_FRAGMENTS);
 	}
-	/* If another TC program erases the mark, the packet comes here again. Lower the TTL to end that loop. */
+	/*
+	 * If another TC program erased the mark in skb->cb, the packet would be injected again and again. Decrementing
+	 * the TTL ends such a loop.
+	 */
 	ip->ttl--;
 	ip->check = checksum_apply(ip->check, TTL_DELTA);
 	return true;
@@ -90,7 +96,7 @@ __noinline int fragment_packet(hook_context *context, struct scratch *scratch)
 			return drop(REASON_REWRITE_FAILED);
 		/*
 		 * Leave room for the IPv6 fragment header. If the packet is already a fragment,
-		 * mtu_before_translation() has done that.
+		 * mtu_before_translation() has subtracted that header from the MTU.
 		 */
 		if (!mark_for_split(context, packet,
 				    mtu - (crosses && !is_fragment(packet) ? sizeof(struct ipv6_fragment) : 0)))

@@ -136,8 +136,9 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 
 /*
  * Whether a packet's source will be an address of this host after the rewrite. The map own_addresses is checked first.
- * That map is not updated while the daemon is stopped, so the routing table is checked too. The route lookup gives the
- * same result for a local address and for an address without a route, so both count as local.
+ * That map can be stale, because it is not updated while the daemon is stopped. So the routing table is checked too.
+ * The route lookup gives the same result for a local address and for an address without a route, so both count as
+ * local.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -211,7 +212,10 @@ static __always_inline bool target_hop_is_fresh(const struct target_counters *co
 	return hop_is_current(&counters->hop, settings) && now - counters->hop_checked < settings->hz;
 }
 
-/* Adapts a hop to a packet that changes its address family. Only TC can add a missing UDP checksum. */
+/*
+ * Adjusts a next hop's MTU for a packet that is translated between IPv4 and IPv6. If the packet lacks a UDP checksum,
+ * also sets HOP_BY_TC, because only TC can compute the checksum that IPv6 requires.
+ */
 static __always_inline void hop_cross_family(hook_context *context, const struct packet *packet, struct hop *hop)
 {
 	if (!hop->mtu)
@@ -230,8 +234,8 @@ __noinline int hop_change_family(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Adjusts the hop's MTU for a tunnel or a change of address family, so that it applies to the packet before its
- * rewrite.
+ * A tunnel or a change of address family changes a packet's size. This function adjusts the hop's MTU by that
+ * difference, so that the MTU can be compared with the packet's original size.
  */
 static __always_inline void hop_leave_room(hook_context *context, struct scratch *scratch)
 {

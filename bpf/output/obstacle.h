@@ -19,8 +19,8 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 
 /*
  * Returns how to send a packet to a link-local target, as a reason code. A packet that only the kernel's stack could
- * handle, such as an oversized one, is dropped. The stack would look for a link-local address on the packet's incoming
- * interface, not on the target's interface.
+ * handle, such as an oversized one, is dropped. The stack cannot deliver it, because the stack would look for a
+ * link-local address on the packet's incoming interface, not on the target's interface.
  */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {

@@ -236,9 +236,9 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 }
 
 /*
- * Resizes the packet so that "length" bytes follow the Ethernet header. Also cancels any pending checksum offload,
- * which the kernel does only if the start of the checksummed data is removed. So the packet is first made too long, and
- * then the excess is cut from the front.
+ * Resizes the packet so that "length" bytes follow the Ethernet header. Also cancels any pending checksum offload. The
+ * kernel cancels an offload only if the start of the checksummed data is removed. So the packet is first made too long,
+ * and then the excess is cut from the front.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
@@ -287,7 +287,7 @@ __noinline int answer_send(hook_context *context, __u32 length)
 
 /*
  * Handles a TCP segment of a deleted flow, by resetting the endpoint that the segment was sent to. This function turns
- * the segment into an RST and injects a copy at ingress. There track_deleted() forwards the RST.
+ * the segment into an RST and injects a copy at ingress. The pipeline then forwards that RST; see track_deleted().
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
 {
@@ -310,8 +310,8 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
  *
  * An IPv6 client on this host is a special case. It sends packets of up to 64 kB to a local address. Linux ignores an
  * MTU that is reported for a local IPv6 address, unless it is below the MTU of that address's interface. So the minimum
- * IPv6 MTU is reported to such a client. A smaller MTU is never reported to an IPv6 sender, even if its packets are
- * translated to IPv4.
+ * IPv6 MTU is reported to such a client. An MTU below that minimum is never reported to any IPv6 sender, even if its
+ * packets are translated to IPv4.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {

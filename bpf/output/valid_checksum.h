@@ -70,7 +70,10 @@ __noinline bool complete_checksum(hook_context *context, struct packet *packet, 
 		return false;
 	if (check != pseudo && (check || !if_absent || !is_udp(packet)))
 		return true;
-	/* An offloaded checksum field holds the sum of the pseudo header, so the bytes include that sum already. */
+	/*
+	 * With checksum offload, the checksum field already holds the sum of the pseudo header, and bytes_sum()
+	 * includes that field. So add the pseudo header only if the field is 0.
+	 */
 	check = ~checksum_fold((check ? 0 : pseudo) + (__u32)bytes_sum(context, packet->transport, length));
 	check = check ?: 0xffff;
 	return !bpf_skb_store_bytes(context, offset, &check, sizeof(check), BPF_F_RECOMPUTE_CSUM);

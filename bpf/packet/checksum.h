@@ -27,8 +27,9 @@ static __always_inline __u16 checksum_fold(__u64 sum)
 }
 
 /*
- * Whether checksum_fold() would return "value", or the other form of zero. Folding keeps the remainder modulo 0xffff,
- * and a multiplication by the divisor's inverse tests for divisibility in fewer instructions than folding needs.
+ * Whether checksum_fold(sum) would equal "value", treating 0 and 0xffff as equal. That is the case if sum - value is
+ * divisible by 0xffff. Multiplying by the modular inverse of 0xffff tests this in fewer instructions than folding
+ * needs.
  */
 static __always_inline bool checksum_folds_to(__u64 sum, __u16 value)
 {

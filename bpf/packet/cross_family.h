@@ -2,8 +2,8 @@
 /*
  * Translates a TCP or UDP packet between IPv4 and IPv6 (RFC 7915). output/cross_family_icmp.h translates ICMP errors.
  *
- * The MSS option needs no change. Each endpoint announces what fits behind its own IP header, and sends no more than
- * the smaller of the two values.
+ * The MSS option needs no change. Each endpoint announces an MSS that allows for its own IP header size. Both endpoints
+ * then use the smaller of the two MSS values.
  */
 #ifndef WEIR_PACKET_CROSS_FAMILY_H
 #define WEIR_PACKET_CROSS_FAMILY_H
@@ -16,7 +16,7 @@
 /*
  * Returns how large a packet may be before its translation, so that it fits a link with this MTU afterwards. IPv6
  * routers do not fragment, and the sender of an IPv4 packet without DF expects no ICMP error. Such a packet must
- * therefore fit every IPv6 path (RFC 7915 section 4).
+ * therefore fit the minimum IPv6 MTU (RFC 7915 section 4).
  */
 static __always_inline __u16 mtu_before_translation(const struct packet *packet, __u32 mtu)
 {
@@ -51,7 +51,10 @@ static __always_inline bool translate_transport(hook_context *context, const str
 	    !hook_fix_checksum(context, packet, rewrite_address_delta(rewrite),
 			       rewrite_port_delta(rewrite) + mode_delta))
 		return false;
-	/* hook_fix_checksum() assumes that the IPv6 addresses were rewritten in place, which does not happen here. */
+	/*
+	 * hook_fix_checksum() has added the change of the IPv6 addresses to skb->csum. Undo that, because these
+	 * addresses are not rewritten in place: the whole IP header is replaced.
+	 */
 	if (packet->family == FAMILY_V6)
 		hook_update_checksum(context, (__u16)~checksum_fold(rewrite_address_delta(rewrite)));
 	return true;
@@ -72,7 +75,8 @@ static __always_inline const struct ipv6_fragment *final_fragment_header(hook_co
 
 /*
  * Returns a random IPv4 identification. Calling the kernel's generator for each packet would cost a tenth of the
- * packet's time. So this is a linear congruential generator (Knuth's MMIX), which the kernel reseeds every 256 steps.
+ * packet's processing time. So this is a linear congruential generator (Knuth's MMIX), which the kernel reseeds every
+ * 256 steps.
  */
 static __always_inline __u16 random_identification(void)
 {

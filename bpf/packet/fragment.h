@@ -46,8 +46,8 @@ __noinline int fragment_store_ports(struct packet *packet)
 }
 
 /*
- * Records that a datagram's first fragment did not arrive in time, so that further fragments do not wait for it. The
- * marker is a stored port of 0.
+ * Records that a datagram's first fragment did not arrive in time, so that further fragments do not wait for it. This
+ * is recorded by storing 0 as the datagram's ports.
  */
 static __always_inline void fragment_give_up(struct packet *packet)
 {

@@ -177,7 +177,7 @@ static __always_inline enum reason parse_ipv6(struct packet *packet, struct curs
 	__builtin_memcpy(packet->key.destination, &ip->daddr, sizeof(packet->key.destination));
 	cursor->at = ip + 1;
 	next = ip->nexthdr;
-	/* With a real loop here, the verifier of Linux 7.3 checks the whole program twice. */
+	/* Unless this loop is unrolled, the verifier of Linux 7.3 checks the whole program twice. */
 #pragma unroll
 	for (int i = 0; i < EXTENSION_HEADERS; i++) {
 		if (is_transport(next) || packet->flags & PACKET_LATER_FRAGMENT)

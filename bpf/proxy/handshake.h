@@ -10,9 +10,10 @@
  * retransmits its data. Either way the client sends another packet, which is again replaced with the header.
  *
  * Until the target has acknowledged the header, data is forwarded only together with the header. The reason is that a
- * busy target may have dropped the header. If that target uses SYN cookies, it resets a connection that begins with any
- * other segment. So the client's first bytes are sent behind a copy of the header, if both fit into one packet. Other
- * segments are queued in output/fragment_queue.h, because dropping them would cost the client a retransmission timeout.
+ * busy target may have dropped the header. If that target uses SYN cookies, it resets the connection unless the first
+ * segment that it accepts is the one with the header. So the client's first bytes are sent behind a copy of the header,
+ * if both fit into one packet. Other segments are queued in output/fragment_queue.h, because dropping them would cost
+ * the client a retransmission timeout.
  *
  * The target trusts the header, so a client must never be able to send its own bytes in the header's place. Therefore
  * only RSTs and empty SYNs are forwarded before the header. For the same reason, a listener with the PROXY protocol

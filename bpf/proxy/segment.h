@@ -34,8 +34,9 @@ static __always_inline void answer_turn_around(struct answer *answer, const stru
 }
 
 /*
- * Returns how many of the packet's payload bytes can share a segment with the PROXY header: either all or none. It is
- * none for a packet with a FIN, because the flow is still half-open, and FINs are tracked only once it is established.
+ * Returns how many of the packet's payload bytes can share a segment with the PROXY header: either all or none. The
+ * result is 0 for a packet with a FIN. Such a packet must wait, because the flow is still half open, and FINs are
+ * tracked only on established flows.
  */
 __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 {

@@ -93,7 +93,7 @@ static __always_inline bool limit_target(__u32 target, const struct settings *se
 
 /*
  * Whether a rate limit applies to this flow. "source" selects the client's limit if true, and the target's limit if
- * false. A limit does not apply to UDP if it counts only completed handshakes.
+ * false. A limit that counts only completed handshakes does not apply to UDP.
  */
 static __always_inline bool limit_applies(bool source, const struct flow_entry *entry, const struct settings *settings)
 {

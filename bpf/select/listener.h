@@ -107,11 +107,12 @@ static __always_inline const struct service *listener_at(const __be32 *address, 
 }
 
 /*
- * Whether a packet is addressed to this host. A client on this host can use a new VIP before user space has stored it
- * in own_addresses. So that the kernel does not refuse that client, a packet on lo needs no entry in own_addresses if
- * the listener has :local-clients. Without that key it needs one, because other servers may listen on addresses that
- * are only routed to lo. A loopback address always needs an entry, because targets may listen on the other loopback
- * addresses.
+ * Whether a packet is addressed to this host. Normally its destination must be in the map own_addresses.
+ *
+ * A client on this host can use a new VIP before user space has stored the VIP in that map. The kernel would refuse
+ * that client. So for a listener with :local-clients, a packet on lo counts as addressed to this host without a lookup.
+ * This is not the default, because other servers may listen on addresses that are only routed to lo. A loopback
+ * destination is always looked up, because targets may listen on loopback addresses that are not in the map.
  *
  * This function is not inlined, so that its lookup key does not use the caller's stack space.
  */

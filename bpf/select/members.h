@@ -18,7 +18,8 @@
 #define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE)
 #define MEMBERS_UNLISTED 0xffff /* stored instead of the number of active targets if the member list does not fit */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
-#define MEMBERS_SEARCHED 1024 /* the limit for a search among targets; only DNS names can yield more targets */
+/* The most targets that a linear search examines. A group can have more only if its targets come from DNS names. */
+#define MEMBERS_SEARCHED 1024
 #define SLOTS_IN_PART 96 /* slots per has_slot_in_part() call; low, as the verifier checks each loop iteration */
 #define PARTS_SEARCHED 86 /* enough parts to cover 8,209 slots; any larger Maglev table has a member list */
 
@@ -144,7 +145,8 @@ enum serving {
 /*
  * Whether the target of an existing flow may still serve this packet. "how" selects the condition. If the listener was
  * removed or has no targets, only SERVES_DATAGRAMS is met, so that UDP flows keep their target. If the listener has
- * changed to :per-datagram, no condition is met, because a busy socket would otherwise keep its target forever.
+ * changed to :per-datagram, no condition is met, because a client that keeps sending would otherwise keep its old flow
+ * and target forever.
  */
 __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 {

@@ -48,7 +48,8 @@ struct search {
 	__u32 load; /* the best target's number of connections, including its pending handshakes */
 	__u16 weight; /* the best target's weight; 0 until a target has been found */
 	__u16 target;
-	__u16 preferred; /* the target that the Maglev table chose; it wins ties, so that ties follow the weights */
+	/* The target that the Maglev table chose. It wins ties, so equally loaded targets are chosen by weight. */
+	__u16 preferred;
 	bool has_room; /* the best target is below its limit, even with its pending handshakes */
 };
 
@@ -109,11 +110,14 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
 }
 
 /*
- * Returns the target of a datagram for a :per-datagram listener, or -1. A socket's datagrams all have the same hash, so
- * the round robin counter decides: directly for round robin, and scattered over the table for the other algorithms. A
- * random number would be drawn again when a datagram moves to the slow path or to TC, so the targets that need those
- * paths would lose their share. The fragments of one datagram must reach the same target, so their slot depends on the
- * IP identification.
+ * Returns the target of a datagram for a :per-datagram listener, or -1.
+ *
+ * All datagrams of one client socket have the same hash, so the round robin counter selects the Maglev slot instead.
+ * For round robin, the counter is used directly. For the other algorithms, it is hashed first. The fragments of one
+ * datagram must reach the same target, so their slot depends on the IP identification.
+ *
+ * A random slot would be unfair. Some targets can be reached only through the slow path or TC, where the selection runs
+ * again. A second random number would usually pick another target, so those targets would lose their share.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)

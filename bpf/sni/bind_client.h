@@ -172,9 +172,9 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * An offset of 0 means that the SYN cookie is valid, so the segment normally opens a new connection. But if
-	 * this host answered the SYN of an existing flow, that flow's segments can also carry a valid cookie. They open
-	 * a new connection only if another SYN has arrived since (FLOW_REOPENING).
+	 * An offset of 0 means that the SYN cookie is valid, so the segment normally opens a new connection. But an
+	 * existing flow that began with a SYN cookie can have segments with a valid cookie too. These open a new
+	 * connection only if another SYN has arrived since (FLOW_REOPENING).
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
@@ -282,8 +282,9 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 }
 
 /*
- * Makes the entry's half-open flow time out now. Each retransmission has restarted the flow's timeout, so a drain would
- * otherwise wait for it. The flow is not removed here, because the expiry timer must find it to report the failure.
+ * Makes the entry's half-open flow time out now. Each retransmission has restarted the flow's timeout, which would
+ * otherwise delay a drain of the target. The flow is not removed here, because the expiry timer must find it to report
+ * the failure.
  */
 static __always_inline void time_out_handshake(struct flow_entry *entry, const struct settings *settings)
 {

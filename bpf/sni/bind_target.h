@@ -55,7 +55,10 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			note_retried_refusal(&scratch->entry);
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
-			/* Retry at once: the timer is now due, so an injected empty segment triggers the next SYN. */
+			/*
+			 * Retry at once. The retransmission timer is now due, and injecting an empty segment makes the
+			 * code that handles timeouts send the next SYN.
+			 */
 			hello_inject(context, hello, hello->spans[0].to, 0);
 			return bind_drop(binding, REASON_SYN_REFUSED);
 		}

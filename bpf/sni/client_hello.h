@@ -32,8 +32,8 @@
  * renumber this enum, because an upgrade copies the parser's state to the new data path.
  */
 enum field {
-	FIELD_MESSAGE, /* the length of the session ID; the next three fields are also lengths */
-	FIELD_SESSION, /* this value and the next three stand for the length prefixes of TLS vectors */
+	FIELD_MESSAGE, /* the handshake message's type and length */
+	FIELD_SESSION, /* the length of the session ID; the next three fields are also lengths */
 	FIELD_CIPHERS,
 	FIELD_COMPRESSIONS,
 	FIELD_EXTENSIONS,
@@ -58,9 +58,9 @@ static __always_inline int read_proxy_header(struct hello_reader *reader, __u8 f
 }
 
 /*
- * Prepares the parser to skip "skip" bytes and then read a field of "bytes" bytes. If the ClientHello ends before that
- * field, it is normally unreadable. But it may end just before the list of extensions, or just after an extension. Then
- * it is valid, and has no server name.
+ * Prepares the parser to skip "skip" bytes and then read a field of "bytes" bytes. A ClientHello that ends before that
+ * field is normally malformed. The exception is a ClientHello that ends just before the list of extensions, or just
+ * after an extension: it is valid, but has no server name.
  */
 static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip, enum field field, __u32 bytes)
 {

@@ -45,8 +45,9 @@ static __always_inline __u32 cookie_scale(__u32 cookie)
 
 /*
  * Returns the length of a cookie period in jiffies. A SYN cookie is valid in the period in which it was issued, and in
- * the next one. A period lasts at least as long as the ClientHello timeout, because the cookie may be needed until
- * then. If the client's ACK was lost or its table entry was evicted, a later segment is validated by the cookie.
+ * the next one. A period lasts at least as long as the ClientHello timeout, because the cookie may be needed during
+ * that whole time. If the client's ACK was lost or its table entry was evicted, only the cookie can validate the
+ * client's next segment.
  */
 static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct settings *settings)
 {

@@ -172,8 +172,8 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	/*
-	 * The new entry may be for a connection that was evicted earlier. If that client missed our ACK, it is now
-	 * resending all its data. Nothing is lost, so cancel the RST that its eviction note would cause.
+	 * This connection may have been evicted earlier, and marked in eviction_note() to be reset. If its client
+	 * missed our ACK, the client is now resending all its data. No data is lost in that case, so clear the mark.
 	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;

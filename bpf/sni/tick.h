@@ -78,8 +78,8 @@ __noinline int set_wake(hook_context *context, __u32 index)
 }
 
 /*
- * Handles the timer packet: triggers the connections whose timers have expired, and sends the packet around the veth
- * pair again. If several timer packets circulate, they share the work through state->cursor.
+ * Handles the timer packet: starts the timeout handling of each connection whose timer has expired, and sends the
+ * packet around the veth pair again. If several timer packets circulate, they share the work through state->cursor.
  */
 static __always_inline int tick(hook_context *context)
 {

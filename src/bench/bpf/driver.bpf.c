@@ -37,7 +37,10 @@ struct {
 	__type(value, struct source);
 } sources SEC(".maps");
 
-/* Copies the current flow's source from the packet to the map, or the other way. Returns 0 on failure. */
+/*
+ * Copies the current flow's source address and port from the packet to the map "sources". If to_packet is set, copies
+ * them from the map to the packet instead. Returns 0 on failure.
+ */
 static __always_inline int copy_source(const struct plan *plan, const struct xdp_md *context, int to_packet)
 {
 	void *data = (void *)(long)context->data, *end = (void *)(long)context->data_end;
@@ -72,9 +75,10 @@ int drive(struct xdp_md *context)
 	if (!plan)
 		return XDP_ABORTED;
 	/*
-	 * A translation between IPv4 and IPv6 moves the start of the packet. Move it back for every program, so that
-	 * the baseline includes the cost of this call too. A tail call does not return, so a flow's source is recorded
-	 * in the next run, when the buffer still holds the forwarded packet.
+	 * A translation between IPv4 and IPv6 moves the start of the packet. bpf_xdp_adjust_head() moves it back. That
+	 * helper is called for every measured program, so that the baseline includes its cost too. The tail call below
+	 * does not return, so this run cannot read the translated source address and port. The next run records them,
+	 * while the buffer still holds the forwarded packet.
 	 */
 	if (!bpf_xdp_adjust_head(context, (int)(context->data_end - context->data) - FRAME_BYTES) &&
 	    (plan->sources != SOURCES_RECORD || copy_source(plan, context, 0)) &&

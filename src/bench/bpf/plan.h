@@ -26,8 +26,8 @@ enum pick {
 /* What driver.bpf.c does with the source address and port that the measured program chose for each flow. */
 enum sources {
 	SOURCES_IGNORE = 0,
-	SOURCES_RECORD = 1, /* read them from the forwarded packet */
-	SOURCES_REPLY = 2, /* send the frame to them instead of the client */
+	SOURCES_RECORD = 1, /* record the source address and port of the forwarded packet */
+	SOURCES_REPLY = 2, /* address the frame to the recorded source instead of the client */
 };
 
 struct plan {

@@ -51,7 +51,7 @@ int socket_new(void)
 
 /*
  * Creates a TLS context. The kind RESUMED uses TLS 1.2, which resumes a session without a key exchange. TLS 1.3 would
- * perform one.
+ * perform a key exchange even on resumption.
  */
 SSL_CTX *context_new(enum kind kind, bool is_server)
 {

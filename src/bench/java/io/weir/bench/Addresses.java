@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
  * Generates the addresses of the benchmark flows. Flow n has the client address {@code client + n / 2^14} and the
  * client port {@code 1024 + n % 2^14}. The BPF packet generator (plan.h) uses the same formula.
  *
- * @param family FAMILY_V4 or FAMILY_V6, as defined in bpf/abi/abi.h
+ * @param family FAMILY_V4 or FAMILY_V6, as defined in bpf/abi/base.h
  */
 record Addresses(int family, byte[] client, byte[] vip, byte[] target) {
 

@@ -29,13 +29,13 @@ final class Askers implements AutoCloseable {
     private final AtomicReference<Optional<Exception>> failure = new AtomicReference<>(Optional.empty());
     private volatile boolean ended;
 
-    /** Starts the clients, which wait for {@link #ask}. */
+    /** Starts the clients. They send no requests until {@link #ask} is called. */
     Askers(Path namespace, Core core, int perSecond) {
         this.pause = 1_000_000_000L * CLIENTS / perSecond;
         IntStream.range(0, CLIENTS).forEach(_ -> Thread.ofPlatform().daemon().start(() -> run(namespace, core)));
     }
 
-    /** @param wanted the path to request, relative to /api/v1/; empty to stop */
+    /** Makes the clients request this path, which is relative to /api/v1/. An empty value stops the requests. */
     void ask(Optional<String> wanted) {
         failure.get().ifPresent(failed -> {
             throw new IllegalStateException("a client of the admin API failed: " + failed, failed);

@@ -51,7 +51,7 @@ public final class Bench {
                 : runAlone(control, options);
     }
 
-    /** Takes the options of the control plane's parts, and returns the parts that they name. */
+    /** Returns the control plane benchmarks that the command line selects, and consumes their options. */
     private static List<Part> controlParts(Options options, Optional<ControlPart.Other> other) {
         boolean all = options.flag(ControlPart.ALL);
         OptionalInt size = options.positive("--size");

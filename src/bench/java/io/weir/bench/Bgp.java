@@ -44,7 +44,10 @@ final class Bgp implements Part {
         fullNat(rows);
     }
 
-    /** Each node has a source address of its own, and all announce the network that contains these addresses. */
+    /**
+     * Measures a cluster in full NAT mode. Each node has its own NAT source address, and all nodes announce the network
+     * that contains these addresses.
+     */
     private static void fullNat(Consumer<Row> rows) throws IOException {
         Place[] all = Place.values();
         try (RoutedCluster cluster = new RoutedCluster("weirbenchbgp", all.length, Layout.ROUTED_SOURCES);

@@ -73,7 +73,10 @@ final class ChangeKinds {
         return kinds(witness, actions);
     }
 
-    /** @param actions the action for each of {@link JavaChanges#KINDS} */
+    /**
+     * Pairs each action with a reader of the BPF map value that it changes. The actions must be in the order of {@link
+     * JavaChanges#KINDS}.
+     */
     private static <C> List<Kind<C>> kinds(Witness witness, List<C> actions) {
         Supplier<Object> slots = () -> witness.slots(JavaChanges.VIP);
         Supplier<Object> route = () -> witness.hasRoute(JavaChanges.VIP, ROUTED_CLIENT);

@@ -15,7 +15,7 @@ record Checkout(Path root, String name) {
     static final Checkout OWN =
             new Checkout(Path.of(System.getProperty("weir.root", ".")).toAbsolutePath(), "weir");
 
-    /** Returns another tree, which is named after its commit if it has one. */
+    /** Returns the checkout in this directory. If it is a Git repository, it is named after its current commit. */
     static Checkout at(Path directory) {
         Path root = directory.toAbsolutePath();
         if (!Files.isRegularFile(root.resolve("weir")) || !Files.isExecutable(root.resolve("weir"))) {

@@ -26,7 +26,10 @@ final class Comparison {
 
     private Comparison() {}
 
-    /** Each round begins with the tree that ran last, so that a drift in the machine's speed favors neither. */
+    /**
+     * Whether this source tree (A) or the other checkout (B) runs in this turn. The order is A, B, B, A and so on, so
+     * that a drift in the machine's speed favors neither.
+     */
     static boolean isOwnTurn(int turn) {
         return (turn + 1) / 2 % 2 == 0;
     }
@@ -41,7 +44,7 @@ final class Comparison {
             System.err.printf("weir: run %d of %d, in %s%n", turn + 1, 2 * rounds, trees.get(side));
             int status = bench(trees.get(side), arguments, log);
             if (status != 0) {
-                // After a usage error, the log is empty.
+                // Mention the log only if it has content. After a usage error it is empty.
                 System.err.println("weir: the benchmarks failed in " + trees.get(side)
                         + (Files.size(log) > 0 ? ": see " + log : ""));
                 return status;
@@ -64,7 +67,7 @@ final class Comparison {
                 .waitFor();
     }
 
-    /** A report's file name is the time at which its run began. */
+    /** Reads a checkout's latest report. Reports are named after their start time, so the latest one sorts last. */
     private static JsonNode newestReport(Path tree) throws IOException {
         try (Stream<Path> files = Files.list(tree.resolve("target/bench"))) {
             Path newest = files.filter(file -> file.getFileName().toString().matches("[0-9-]+\\.json"))
@@ -91,7 +94,10 @@ final class Comparison {
         return medians;
     }
 
-    /** Returns a line for each figure of this tree. Each list has the figures of one tree, round by round. */
+    /**
+     * Returns one line of the comparison for each figure of this source tree. {@code own} and {@code other} hold the
+     * figures of the two checkouts, with one map per round.
+     */
     static List<String> lines(List<Map<Figure, Double>> own, List<Map<Figure, Double>> other) {
         return own.getFirst().keySet().stream()
                 .map(figure -> "  %-18s  %s: %s, %s (%s)"

@@ -7,7 +7,7 @@ import java.util.OptionalDouble;
 /** A benchmark of the control plane that can measure the built program of any checkout. {@link ControlPart} runs it. */
 interface ControlBenchmark {
 
-    /** The only column of the rows that {@link #measure} returns. */
+    /** The name of the only column in the rows that {@link #measure} returns. */
     String WEIR = Checkout.OWN.name();
 
     /** See {@link Part#name}. */
@@ -35,12 +35,15 @@ interface ControlBenchmark {
     /** Starts the checkout's program, measures it and stops it. Each call returns the same rows in the same order. */
     List<Row> measure(Checkout checkout, int size, Effort effort) throws Exception;
 
-    /** The release to which {@link #limit} refers. */
+    /** The earlier release that serves as the baseline for {@link #limit}. */
     default Release release() {
         return Release.DCE33878;
     }
 
-    /** Returns the largest acceptable ratio of this tree to the release, or nothing if the row has no such goal. */
+    /**
+     * Returns the largest acceptable ratio of this tree's result to the result of {@link #release}, for one row of the
+     * report. Returns an empty value if the row has no such goal.
+     */
     OptionalDouble limit(String row, int size);
 
     /** Returns the row's goals that do not depend on a release. */

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  */
 record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalInt onlySize) implements Part {
 
-    /** The name that selects all of these parts. */
+    /** The command-line name that selects all control plane benchmarks. */
     static final String ALL = "control-plane";
 
     private static final String WEIR = ControlBenchmark.WEIR;
@@ -55,7 +55,7 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // Rows are stored under ten times their size, so tenths.get(size) returns the rows for a tenth of that size.
+        // tenths.get(size) returns the rows that were measured for a tenth of that size, to check how the times grow.
         Map<Integer, List<Row>> tenths = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);
@@ -92,8 +92,9 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
     }
 
     /**
-     * Adds one round of the other checkout, and returns why it failed, or an empty string. An older revision may not
-     * support this size. That only fails the part if goals depend on that revision.
+     * Measures the other checkout once, and adds the result to {@code rounds}. Returns the error message if that fails,
+     * and otherwise an empty string. A failure is tolerated, because an older revision may not support this size. But
+     * it is thrown if the other checkout is the release that the goals are based on.
      */
     private String measureOther(Checkout checkout, int size, Effort effort, List<List<Row>> rounds) throws Exception {
         try {

@@ -37,7 +37,7 @@ record DataPaths(Checkout own, Checkout other) implements Part {
         double on(DrivenNode node) throws Exception;
     }
 
-    /** The median times of both nodes after one start, and the median ratio of their turns. */
+    /** The result of starting both nodes once: each node's median time, and the median of their ratios per turn. */
     private record Start(double own, double other, double ratio) {}
 
     @Override
@@ -68,7 +68,7 @@ record DataPaths(Checkout own, Checkout other) implements Part {
                 DrivenNode first = new DrivenNode(ownFirst ? own : other, mode, driver, 1);
                 DrivenNode second = new DrivenNode(ownFirst ? other : own, mode, driver, 2)) {
             Pair pair = ownFirst ? new Pair(first, second, starts) : new Pair(second, first, starts);
-            // Pin a thread of its own, so that the next nodes do not inherit the CPU affinity.
+            // Pin a separate thread to the CPU, so that nodes that start later do not inherit the CPU affinity.
             NetworkNamespace.run(Path.of("/proc/self/ns/net"), () -> {
                 Core.of(Runtime.getRuntime().availableProcessors() - 1).pin();
                 measure(pair, driver, mode, Addresses.V4);
@@ -140,7 +140,7 @@ record DataPaths(Checkout own, Checkout other) implements Part {
         void compare(String name, Burst burst) throws Exception {
             Map<DrivenNode, double[]> nanos = Map.of(ours, new double[TURNS], theirs, new double[TURNS]);
             for (int turn = 0; turn < TURNS; turn++) {
-                // Alternate the order, because the second node of a turn finds other data in the caches.
+                // Alternate the order, because running first or second affects what the CPU caches hold.
                 for (DrivenNode node : turn % 2 == 0 ? List.of(ours, theirs) : List.of(theirs, ours)) {
                     nanos.get(node)[turn] = burst.on(node);
                 }

@@ -20,8 +20,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A real node of some checkout, whose attached XDP program gets packets from a {@link Driver}. This class uses only the
- * configuration file and packets, so it works with any revision that has the mode.
+ * A running Weir node, built from any checkout, whose XDP program gets its packets from a {@link Driver}. This class
+ * controls the node only through its configuration file and packets. So it works with any revision that supports the
+ * requested forwarding mode.
  */
 final class DrivenNode implements AutoCloseable {
 
@@ -42,12 +43,12 @@ final class DrivenNode implements AutoCloseable {
     private final int clientSide;
     private final int serverSide;
 
-    /** @param slot the index of the node's program in the driver; must be unique */
+    /** Starts a node. {@code slot} is the index of the node's program in the driver, and must be unique. */
     DrivenNode(Checkout checkout, Mode mode, Driver driver, int slot) throws Exception {
         this(checkout, mode, false, driver, slot);
     }
 
-    /** @param sendsHeader whether the node sends a PROXY v2 header; such a node serves only TCP */
+    /** Starts a node. If {@code sendsHeader} is true, the node sends a PROXY v2 header and serves only TCP. */
     DrivenNode(Checkout checkout, Mode mode, boolean sendsHeader, Driver driver, int slot) throws Exception {
         this.mode = mode;
         this.sendsHeader = sendsHeader;
@@ -124,8 +125,9 @@ final class DrivenNode implements AutoCloseable {
     /**
      * Completes the handshakes of the flows with the numbers from 0 to {@code flows - 1}.
      *
-     * @return a reply on the last of these connections. The driver cannot derive a translated port from a flow's
-     *     number, so this frame makes the driver write its changes into the source MAC address, which nothing reads
+     * @return a reply on the last of these connections. The driver normally patches each flow's client address and port
+     *     into a frame, but it cannot compute a translated port. So this frame's patch offsets point at the source MAC
+     *     address, which nothing reads
      */
     Driver.Step establish(Addresses net, int flows) throws Exception {
         return router.inside(Router.BALANCER, () -> {
@@ -145,7 +147,8 @@ final class DrivenNode implements AutoCloseable {
     List<Driver.Step> handshake(Addresses net) {
         Driver.Step syn = fromClient(Frame.toVip(net, Frame.SYN, 1, 0));
         Driver.Step ack = fromClient(Frame.toVip(net, Frame.ACK, 2, 1001));
-        // The driver replaces only the last word of an address, so the reply needs the prefix of the source addresses.
+        // The driver replaces only the last word of an address, so the reply's template must already have the prefix of
+        // the translated source addresses.
         byte[] source =
                 mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
         Addresses seen = new Addresses(net.family(), source, net.vip(), net.target());
@@ -155,8 +158,8 @@ final class DrivenNode implements AutoCloseable {
 
     /**
      * Opens the connections with the numbers from {@code first} on, and returns the median nanoseconds of a handshake.
-     * Each packet is a system call of its own, so that TC can get the packets that XDP passes. The result therefore
-     * includes reading the clock, and is useful only for comparisons.
+     * Each packet is run with a separate system call, so that TC can get the packets that XDP passes. The result
+     * therefore includes the time to read the clock for each packet, and is useful only for comparisons.
      */
     double measureSingleHandshakes(Addresses net, int first, int flows) throws Exception {
         Frame syn = Frame.toVip(net, Frame.SYN, 1, 0).withoutPayload(net);
@@ -166,7 +169,7 @@ final class DrivenNode implements AutoCloseable {
             double[] nanos = new double[flows];
             for (int i = 0; i < flows; i++) {
                 Forwarded opening = forward(ofFlow(syn, net, first + i), clientSide);
-                // The node lowers the SYN's sequence number to make room for a header.
+                // The node lowers the SYN's sequence number to make room for a PROXY header.
                 long sequence = ByteBuffer.wrap(opening.packet()).getInt(syn.portAt() + 4);
                 Frame synAck = Frame.fromTarget(net, Frame.SYN | Frame.ACK, 1000, sequence + 1)
                         .withoutPayload(net);
@@ -263,8 +266,9 @@ final class DrivenNode implements AutoCloseable {
     }
 
     /**
-     * Returns the median nanoseconds of one packet in the TC program. The program changes the packet, so each run is a
-     * system call of its own. The result therefore includes reading the clock, and is useful only for comparisons.
+     * Returns the median nanoseconds of one packet in the TC program. The program changes the packet, so each run needs
+     * a separate system call. The result therefore includes the time to read the clock for each run, and is useful only
+     * for comparisons.
      */
     double measureTc(Driver.Step step, int packets) throws Exception {
         TestRun run = TestRun.skb(step.frame().bytes(), step.interfaceIndex(), step.interfaceIndex());

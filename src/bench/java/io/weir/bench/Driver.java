@@ -31,7 +31,7 @@ final class Driver implements AutoCloseable {
     /** What a step does with the source address and port that the measured program chose for each flow. */
     enum Sources {
         IGNORE,
-        /** Records them from the forwarded packet, which must keep its address family. */
+        /** Records the source address and port of the forwarded packet. Its address family must not change. */
         RECORD,
         /** Sends the frame to the recorded source instead of the client. */
         REPLY
@@ -40,7 +40,7 @@ final class Driver implements AutoCloseable {
     /**
      * The number of flows in a batch. All flows of a batch send their first packet, then their second, and so on. Each
      * batch has a fixed overhead of some milliseconds, so large batches are more efficient. However, a batch that is
-     * too large overflows the buckets of the flow table. It must match driver.bpf.c.
+     * too large overflows the buckets of the flow table. The value must match TOGETHER in driver.bpf.c.
      */
     static final int TOGETHER = 2048;
 
@@ -133,7 +133,8 @@ final class Driver implements AutoCloseable {
             long first = plan.get("sequence");
             for (Step step : wanted.steps()) {
                 plan.set("sequence", first);
-                // Each run records the source of the previous flow, so the last flow needs one more run.
+                // Each run of the BPF program records the translated source of the previous run's flow. So one extra
+                // run is needed for the last flow.
                 nanos += take(step, step.sources() == Sources.RECORD ? TOGETHER + 1 : TOGETHER, action);
             }
         }

@@ -136,7 +136,7 @@ final class FailoverRows {
         return withGoals(row, name -> Goal.atLeast(name, row.median(name), limit));
     }
 
-    /** Adds the goals, which are the same for Weir in each mode. */
+    /** Returns the row with a goal for each of Weir's columns. All forwarding modes get the same goal. */
     private static Row withGoals(Row row, Function<String, Goal> goal) {
         List<Goal> goals = row.values().keySet().stream()
                 .filter(name -> name.startsWith(WEIR))

@@ -56,8 +56,8 @@ final class FlowTable implements AutoCloseable {
     }
 
     /**
-     * Loads the helper programs of a checkout, which match that revision's maps and its way to place a record. The fields
-     * that {@link #add} sets have had the same offsets since f321f1a.
+     * Loads the helper programs of a given checkout. Each revision needs its own, because the maps and the placement of
+     * records can differ. The fields that {@link #add} sets have had the same offsets since commit f321f1a.
      */
     FlowTable(Checkout checkout, Function<String, BpfMap> maps) throws IOException {
         this(Files.readAllBytes(checkout.root().resolve("target/bench-bpf/table.bpf.o")), maps, Optional.empty());

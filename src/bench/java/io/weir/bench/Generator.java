@@ -17,7 +17,7 @@ final class Generator implements AutoCloseable {
 
     private static final int CHUNK = 1 << 14;
 
-    /** A burst that gets too little CPU time ends when its wall-clock time is this many times its planned time. */
+    /** Limits the wall-clock time of a burst to this multiple of its planned CPU time, in case the CPU is busy. */
     private static final int TIMEOUT_FACTOR = 6;
 
     private final BenchObject object = BenchObject.load("generator", "generate", "sink", "redirect", "pass");

@@ -17,7 +17,10 @@ final class Handshakes implements Part {
     private static final int PACKETS = 3;
     private static final int SINGLE_FLOWS = 200;
 
-    /** With many short rounds, the machine's noise affects all nodes more equally than with a few long ones. */
+    /**
+     * Multiplies the number of rounds. Many short rounds spread the machine's noise more evenly over the nodes than a
+     * few long rounds do.
+     */
     private static final int ROUNDS_FACTOR = 3;
 
     /** Measures one turn on a node, in nanoseconds per handshake. */
@@ -47,7 +50,8 @@ final class Handshakes implements Part {
             List<Addresses> families = List.of(Addresses.V4, Addresses.V6);
             int singles = rounds * SINGLE_FLOWS;
             for (Addresses net : families) {
-                driver.goOnFrom(singles); // the lower flow numbers are for the single handshakes
+                // The lower flow numbers are reserved for the handshakes that are measured one by one.
+                driver.goOnFrom(singles);
                 Row row = inTurns(
                         "in batches, v" + net.family(),
                         Map.of(NAT, nat, FULL, full),

@@ -83,7 +83,7 @@ final class JavaApi implements ControlBenchmark {
         };
     }
 
-    /** @param millis the durations of all changes, whose kinds alternate */
+    /** Builds the report rows from the durations of all changes. The array cycles through the kinds of change. */
     private static List<Row> rows(double[] millis) {
         List<Row> rows = new ArrayList<>();
         int kinds = JavaChanges.KINDS.size();

@@ -12,8 +12,9 @@ import java.util.StringJoiner;
 import java.util.function.IntConsumer;
 
 /**
- * The changes of {@link LargeConfig#large} that are measured, and a program that makes them through the Java API. The
- * program also runs with the libraries of earlier releases, so this class may use only the public Java API.
+ * Defines the measured changes to the configuration {@link LargeConfig#large}. This class is also a program that
+ * applies those changes through the Java API. The program also runs with the libraries of earlier releases, so this
+ * class may use only the public Java API.
  */
 final class JavaChanges {
 

@@ -146,7 +146,7 @@ final class ManyTargets implements ControlBenchmark {
         }
     }
 
-    /** @param shift the amount added to the weight of each proxy's first target */
+    /** Returns the proxies' configuration. {@code shift} is added to the weight of each proxy's first target. */
     private static String proxies(Site.Lane lane, int targets, int shift) {
         return IntStream.range(0, targets / GROUP)
                 .mapToObj(i ->

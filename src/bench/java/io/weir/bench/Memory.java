@@ -22,7 +22,7 @@ final class Memory implements Part {
     /** How long the node runs its health checks before its memory is first measured. */
     private static final int WARM_SECONDS = 10;
 
-    /** Multiplied by {@link Effort#loadSeconds}, this gives the number of memory samples, which are 1 s apart. */
+    /** The benchmark takes {@code LOOKS * loadSeconds} memory samples, one per second; see {@link Effort}. */
     private static final int LOOKS = 20;
 
     private static final String API = "http://127.0.0.1:8081/api/v1/";
