@@ -28,15 +28,18 @@ enum fast_result {
 	FAST_TAKE_PORT = -9, /* continue with balance() at STEP_TAKE_PORT */
 };
 
-/* When the fast path runs again for a packet, these flags keep it from returning the same enum fast_result. */
+/*
+ * The fast path can run twice for one packet. These flags make the second run skip the case (FAST_TRACE or
+ * FAST_DATAGRAM_*) that the first run returned.
+ */
 enum fast_skip {
 	SKIP_TRACE = 1,
 	SKIP_DATAGRAM = 2,
 };
 
 /*
- * Returns its constant argument, for use in an early return. Without the barrier, the compiler loads the constant into
- * a register before testing whether to return. Packets that never return early would pay for all those loads.
+ * Returns its argument, a constant. Use it for early returns. Without the barrier in here, the compiler loads the
+ * constant into a register before it tests the condition, so every packet would pay for all these loads.
  */
 static __always_inline int exit_with(int result)
 {
@@ -123,9 +126,9 @@ static __always_inline bool find_established_by_port(struct established *found, 
 }
 
 /*
- * Whether the checksum covers only the pseudo header, because the sender has offloaded it (CHECKSUM_PARTIAL). One in
- * 65,536 complete checksums equals the pseudo header's checksum by chance. That is harmless: the packet only takes the
- * slower TC path.
+ * Whether the checksum covers only the pseudo header, because the sender has offloaded it (CHECKSUM_PARTIAL). The test
+ * is a heuristic: it also matches one in 65,536 complete checksums. A false match is harmless, because the packet then
+ * only takes the slower TC path.
  */
 static __always_inline bool has_partial_checksum(hook_context *context, const struct packet *packet)
 {
@@ -138,8 +141,8 @@ static __always_inline bool has_partial_checksum(hook_context *context, const st
 
 /*
  * Returns the cached next hop for a flow's packet. For a reply, the hop is copied to *to_client. Returns NULL if the
- * packet needs the slow path, either to look up the hop or to check that a UDP flow's target may still serve the flow.
- * The check of a UDP flow's target is due once a second.
+ * packet needs the slow path. That happens if no fresh hop is cached. It also happens once a second for a UDP flow, so
+ * that the slow path can check that the flow's target is still usable.
  */
 static __always_inline const struct hop *cached_hop(union hop_words *to_client, const struct established *found,
 						    const struct target_counters *counters, enum direction direction,
@@ -219,7 +222,7 @@ static __always_inline bool can_send_at_xdp(hook_context *context, const struct 
 	return !must_defer_to_tc(packet, &adapted);
 }
 
-/* Forwards a packet of the flow that was found. The mode is a compile-time constant, so each mode gets its own code. */
+/* Forwards a packet of an established flow. "mode" is a compile-time constant, so each mode gets its own code. */
 static __always_inline int forward_found(hook_context *context, const struct packet *packet,
 					 const struct established *found, enum direction direction, enum flow_mode mode,
 					 const struct settings *settings)

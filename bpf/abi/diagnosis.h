@@ -62,8 +62,8 @@ struct failure_mark {
 WEIR_ASSERT_SIZE(struct failure_mark, 8);
 
 /*
- * Limits how many failures or traces are reported per second. Once the limit is reached, CPUs only read this struct, so
- * a flood causes no cache line bouncing.
+ * Limits how many failures or traces are reported per second. Once the limit is reached, CPUs stop writing to this
+ * struct, so a packet flood does not make its cache line bounce between CPUs.
  */
 struct budget {
 	__u32 second;
@@ -127,8 +127,9 @@ struct tracing {
 	struct trace trace;
 	__u32 is_active;
 	/*
-	 * The low 32 bits of each counter in the map "verdicts", saved before the packet is handled. The counter that
-	 * changes reveals the packet's enum reason. "| 1" makes the length odd, so that the struct needs no padding.
+	 * A snapshot of the per-reason packet counters (the map "verdicts", low 32 bits), taken before the packet is
+	 * handled. Afterwards, the counter that has changed shows which enum reason applied to the packet. "| 1" makes
+	 * the array's length odd, so that the struct needs no padding.
 	 */
 	__u32 verdicts[REASON_COUNT | 1];
 };
@@ -155,7 +156,7 @@ struct question {
 	struct sni_key wildcard;
 	__u32 interface;   /* the incoming interface */
 	__u16 reason;	   /* enum reason: why the connection is refused, or how its packet is sent */
-	/* true if the matching flow has ended; the answer then describes the client's next connection */
+	/* true if the connection's flow has ended; the result then describes the client's next connection */
 	__u16 is_over;
 	__u32 group_offset; /* where the Maglev table of the selected target group starts; group_size is its length */
 	__u32 group_size;

@@ -28,7 +28,7 @@ struct {
 	__type(value, struct hello);
 } hellos SEC(".maps");
 
-/* The SNI route of each flow, by flow id, see sni/route_mark.h. User space sets the map's size. */
+/* The SNI route that each flow has taken, indexed by flow id (see sni/route_mark.h). User space sets the size. */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
 	__uint(max_entries, WEIR_CONNECTIONS);

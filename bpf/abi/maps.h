@@ -3,16 +3,18 @@
  * The maps of counters, caches, commands and events. This header also provides the maps of flow_maps.h and
  * config_maps.h. The ABI hash depends on the order in which the maps are declared.
  *
- * Each map's comment names its writer. The node sets max_entries from :max-connections before it loads the programs, so the sizes
- * here are defaults. "Writer: data path" means that user space writes the map only during an upgrade, when it copies the maps of an
- * earlier data path. All maps are pinned by name, so that all objects and the next process share them.
+ * Each map's comment names its writer. "Writer: data path" means that only the BPF programs write the map, except
+ * during an upgrade, when user space copies the old map into it.
+ *
+ * The sizes here are defaults: user space sets max_entries from :max-connections before it loads the programs. All maps
+ * are pinned by name, so that all BPF objects share them and a restarted process finds them.
  */
 #ifndef WEIR_ABI_MAPS_H
 #define WEIR_ABI_MAPS_H
 
 #include "abi/config_maps.h"
 
-/* Counters and caches. Writer: data path. */
+/* The counters and caches below are written by the data path. This first map counts packets by enum reason. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
 	__uint(max_entries, REASON_COUNT);
@@ -50,7 +52,7 @@ struct {
 	__type(value, struct answer);
 } answers SEC(".maps");
 
-/* The state of the generator for IPv4 identifications, see packet/cross_family.h. */
+/* The state of the random generator for the IPv4 Identification field, see packet/cross_family.h. */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
 	__uint(max_entries, 1);
@@ -124,9 +126,9 @@ struct {
 } persistence SEC(".maps");
 
 /*
- * The next two maps are caches. On a hash collision, the new element replaces the old one. first_choices holds a new
- * client's target until the client has a persistence entry. saved_syns holds SYNs for a retry on another target.
- * Writer: data path.
+ * The next two maps are caches. On a hash collision, the new element replaces the old one. first_choices remembers the
+ * target chosen for a new client, until the client has a session persistence entry. saved_syns holds SYNs for a retry
+ * on another target. Writer: data path.
  */
 #define FIRST_CHOICES 8192
 struct {

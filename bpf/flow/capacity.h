@@ -17,8 +17,9 @@ static __always_inline bool is_forgeable(const struct flow *flow)
 }
 
 /*
- * Whether the table is too full for another forgeable flow, that is, a flow with an unverified client address. Such
- * flows may fill at most half of the table, and none is added once the table has reached its high watermark.
+ * Whether the table is too full for another forgeable flow, that is, a flow with an unverified client address.
+ * Forgeable flows may fill at most half of the table. They are also refused once the number of all flows has reached
+ * the high watermark.
  */
 static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, const struct settings *settings)
 {

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Confirms a half-open flow, or takes over the replica (shadow) of a peer's flow. The record stays in its place. Other
- * records with the same client address and port may conflict with the flow: earlier flows to the same VIP, and flows to
- * the same target through another VIP.
+ * Confirms a flow, that is, marks its record as established without moving it. The flow was either half open, or a
+ * replica (shadow) of a peer's flow.
+ *
+ * Other records with the same client address and port may conflict with the flow: earlier flows to the same VIP, and
+ * flows to the same target through another VIP.
  */
 #ifndef WEIR_FLOW_CONFIRM_H
 #define WEIR_FLOW_CONFIRM_H
@@ -16,7 +18,7 @@ enum confirm_result {
 	CONFIRM_DONE,
 	CONFIRM_AFTER_CLEANUP, /* the flow can be confirmed once an obsolete record has been removed */
 	CONFIRM_ALREADY,       /* another CPU has already confirmed the flow */
-	CONFIRM_REPLY_TAKEN, /* ambiguous replies: this client port already reaches the target via another VIP */
+	CONFIRM_REPLY_TAKEN, /* replies would be ambiguous: this client port reaches the target via another VIP */
 	CONFIRM_TABLE_FULL,
 };
 
@@ -48,7 +50,7 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 
 struct conflicts {
 	enum confirm_result result;
-	__u32 unevictable; /* the number of unevictable records whose hash tag equals the entry's */
+	__u32 unevictable; /* the number of records that cannot be evicted and have the entry's hash tag */
 	/* With CONFIRM_AFTER_CLEANUP, these two fields hold the first 8 bytes and the id of the record to remove. */
 	__u64 obsolete_word;
 	__u64 obsolete;
@@ -96,7 +98,10 @@ __noinline int check_conflict(struct flow_entry *entry, __u32 id, struct conflic
 	return 0;
 }
 
-/* Checks one bucket for conflicts with the entry, and returns whether the bucket has overflowed into the next. */
+/*
+ * Checks one bucket for records that conflict with the entry. Returns whether the next bucket must be checked too,
+ * because this bucket has overflowed into it.
+ */
 __noinline bool check_bucket_conflicts(struct flow_entry *entry, __u32 index, struct conflicts *conflicts)
 {
 	const struct flow_bucket *bucket = bucket_find(index);
@@ -163,7 +168,7 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 	if (is_full(expiry, settings) || (is_forgeable(&entry->flow) && entry->flow.state != FLOW_SHADOWED &&
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
-	if (entry->states == HALF_OPEN) /* this client port has only half-open records, so none can conflict */
+	if (entry->states == HALF_OPEN) /* no conflict: all records of this client address and port are half open */
 		return CONFIRM_DONE;
 	return resolve_conflicts(entry);
 }
@@ -181,9 +186,9 @@ static __always_inline void entry_confirm(struct flow_entry *entry, __u64 word)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
 	/*
-	 * Confirmation resets the start time of a TCP flow, but not of a UDP flow. Session persistence binds a client
-	 * to the target of its newest flow. With a reset start time, a UDP flow would win over flows that began after
-	 * it.
+	 * Confirmation resets the start time of a TCP flow, but must not do so for a UDP flow. Session persistence
+	 * binds a client to the target of its newest flow, and a reset would make this UDP flow look newer than flows
+	 * that began after it.
 	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Each step of balance() returns an enum step, which names the step to run next. */
+/* The steps of the packet pipeline in balance(). Each step returns an enum step that names the next one. */
 #ifndef WEIR_HOOK_STEP_H
 #define WEIR_HOOK_STEP_H
 
@@ -13,7 +13,7 @@ enum step {
 	STEP_FIND_UNCONFIRMED_REPLY,
 	STEP_FIND_UNCONFIRMED_REQUEST,
 	STEP_OPEN_FLOW,
-	STEP_OPEN_DATAGRAM, /* the listener has :per-datagram */
+	STEP_OPEN_DATAGRAM, /* like STEP_OPEN_FLOW, for a listener with :per-datagram */
 	STEP_RESELECT, /* the flow needs another target; if there is none, the packet is refused with scratch->reason */
 	STEP_TAKE_PORT,
 	STEP_TRACK_UNCONFIRMED_REQUEST,
@@ -21,8 +21,8 @@ enum step {
 	STEP_TRACK_DELETED,
 	STEP_TRACK_HEADER, /* the target has not acknowledged the PROXY header yet */
 	/*
-	 * Forwarding the packet could open a connection that lacks its PROXY header. The packet is replaced with a
-	 * probe, which tests whether the target still has the connection.
+	 * Forwarding the packet could open a new connection at the target without a PROXY header. So the packet is
+	 * replaced with a probe, which tests whether the target still has the old connection.
 	 */
 	STEP_GUARD_PROBE,
 	STEP_CONFIRM,
@@ -37,7 +37,7 @@ enum step {
 	STEP_ICMP, /* the packet is neither TCP nor UDP, and may be an ICMP error about a flow */
 	STEP_FRAGMENT, /* the packet exceeds the MTU in scratch->rewrite, and may be fragmented */
 	STEP_HOLD_FRAGMENT, /* the packet is an IP fragment that must wait for its datagram's first fragment */
-	STEP_HOLD_SEGMENT, /* the packet must not reach the target before the PROXY header */
+	STEP_HOLD_SEGMENT, /* the TCP segment must wait, so that the PROXY header reaches the target first */
 };
 
 static __always_inline enum step refuse(struct scratch *scratch, enum reason reason)
@@ -46,7 +46,7 @@ static __always_inline enum step refuse(struct scratch *scratch, enum reason rea
 	return STEP_REFUSE;
 }
 
-/* The verdicts in the table of abi/reason.h. */
+/* What happens to a packet. The table in abi/reason.h assigns one of these verdicts to each reason code. */
 enum verdict {
 	VERDICT_FORWARDED,
 	VERDICT_PASSED,
@@ -60,7 +60,7 @@ enum verdict {
 #define DROP_BIT(name, number, verdict, ...) | (unsigned __int128)(VERDICT_##verdict == VERDICT_DROPPED) << number
 #define DROPS (0 REASONS(DROP_BIT))
 
-/* Whether a packet that is refused for this reason is dropped. If not, the packet is passed to the kernel. */
+/* Whether refusing a packet for the given reason drops the packet, rather than passing it to the kernel. */
 static __always_inline int is_drop(enum reason reason)
 {
 	if (reason < 64)

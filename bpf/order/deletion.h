@@ -47,8 +47,8 @@ static __always_inline bool is_idle_only_on_peer(const struct flow_order *order,
 
 /*
  * Ends a TCP connection that was deleted on a peer, and marks it as deleted here too. The peer sends keepalive probes
- * to both endpoints, to provoke segments that can be answered with RSTs. If this node holds the VIP, those segments
- * arrive here, so this node must send the RSTs.
+ * to client and target, so that their replies can be answered with RSTs. If this node holds the VIP, it receives those
+ * replies and must send the RSTs.
  */
 __noinline enum order_result order_delete(struct flow_order *order, struct scratch *scratch)
 {

@@ -29,7 +29,10 @@ __noinline int syn_restore(struct scratch *scratch, struct syn_arrival *arrival)
 
 	if (!saved || !answer || !arrival)
 		return 0;
-	/* Describe the packet as going from the VIP to the client, because answer_ip_header() swaps the addresses. */
+	/*
+	 * answer_ip_header() builds the header of a reply, so it swaps the addresses. To get a header from the client
+	 * to the VIP, pass it a packet from the VIP to the client.
+	 */
 	packet = &scratch->packet;
 	__builtin_memcpy(packet->key.source, scratch->entry.addresses.vip, sizeof(packet->key.source));
 	__builtin_memcpy(packet->key.destination, scratch->entry.addresses.client, sizeof(packet->key.destination));

@@ -74,9 +74,9 @@ static __always_inline const struct ipv6_fragment *final_fragment_header(hook_co
 }
 
 /*
- * Returns a random IPv4 identification. Calling the kernel's generator for each packet would cost a tenth of the
- * packet's processing time. So this is a linear congruential generator (Knuth's MMIX), which the kernel reseeds every
- * 256 steps.
+ * Returns a random value for the IPv4 Identification field. The kernel's random generator would cost a tenth of a
+ * packet's processing time. This function therefore uses a linear congruential generator (Knuth's MMIX), and reseeds it
+ * from the kernel's generator every 256 steps.
  */
 static __always_inline __u16 random_identification(void)
 {
@@ -116,7 +116,7 @@ static __always_inline bool fragment_fields_from_ipv6(hook_context *context, con
 	return true;
 }
 
-/* Writes the IPv6 fragment header for an IPv4 fragment. "fragment" is that fragment's field of flags and offset. */
+/* Writes the IPv6 fragment header for an IPv4 fragment. "fragment" is the IPv4 header's flags and offset field. */
 static __always_inline bool fragment_header_append(hook_context *context, const struct packet *packet, __be16 fragment)
 {
 	struct ipv6_fragment *header = packet_at(context, ETH_HLEN + sizeof(struct ipv6hdr), sizeof(*header));

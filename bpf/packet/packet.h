@@ -34,7 +34,8 @@ enum packet_flag {
 
 /*
  * Loads context->data or context->data_end. These fields are declared as 32-bit integers, but the kernel turns them
- * into 64-bit pointers. The load is written in assembly, or the compiler might copy the value with a 32-bit move.
+ * into 64-bit pointers. The load is written in assembly, because the compiler might otherwise truncate the pointer with
+ * a 32-bit move.
  */
 #define packet_pointer(context, field)                                                          \
 	({                                                                                      \
@@ -152,7 +153,7 @@ static __always_inline struct tcphdr *tcp_header(const hook_context *context, co
 {
 	__u32 offset = packet->transport;
 
-	barrier_var(offset); /* older verifiers lose the range check if the compiler uses a copy on the stack */
+	barrier_var(offset); /* keeps offset in a register: old verifiers forget the range of a copy on the stack */
 	return packet_at(context, offset, sizeof(struct tcphdr));
 }
 

@@ -27,7 +27,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests which settings and state a configuration reload changes. */
+/** Tests what a configuration reload changes, and what it leaves unchanged. */
 class ReloadTest extends ReloadFixture {
 
     @Test

@@ -17,7 +17,7 @@ final class Generator implements AutoCloseable {
 
     private static final int CHUNK = 1 << 14;
 
-    /** Limits the wall-clock time of a burst to this multiple of its planned CPU time, in case the CPU is busy. */
+    /** A burst stops after this multiple of its planned CPU time has passed, even if it got less time on the CPU. */
     private static final int TIMEOUT_FACTOR = 6;
 
     private final BenchObject object = BenchObject.load("generator", "generate", "sink", "redirect", "pass");

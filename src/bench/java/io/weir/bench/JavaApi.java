@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.OptionalDouble;
 import java.util.stream.IntStream;
 
-/** Measures changes through the Java API, in a program that has a checkout's libraries on its class path. */
+/** Measures configuration changes through the Java API, in a separate program that uses the Weir build under test. */
 final class JavaApi implements ControlBenchmark {
 
     private static final String ALL = "all changes";
@@ -83,7 +83,7 @@ final class JavaApi implements ControlBenchmark {
         };
     }
 
-    /** Builds the report rows from the durations of all changes. The array cycles through the kinds of change. */
+    /** Builds the report rows. {@code millis[i]} is the duration of a change of kind {@code i % KINDS.size()}. */
     private static List<Row> rows(double[] millis) {
         List<Row> rows = new ArrayList<>();
         int kinds = JavaChanges.KINDS.size();

@@ -32,7 +32,7 @@ final class Load {
                 .toList();
     }
 
-    /** The result of one wrk run: requests per second, median and tail latency, and CPU time. */
+    /** The result of one wrk run: requests per second, median and p99 latency, and CPU time per request. */
     record Result(double perSecond, double medianMillis, double slowMillis, double cpuMicros) {}
 
     Result run(String address, int port, int seconds, String options) {

@@ -49,7 +49,7 @@ public interface Cluster {
         return is(node, ClusterNode.State.ALIVE);
     }
 
-    /** Whether the node does not answer, but does not count as dead yet. */
+    /** Whether the node has stopped answering, but has not been declared dead yet. */
     default boolean isSuspected(NodeId node) {
         return is(node, ClusterNode.State.SUSPECTED);
     }

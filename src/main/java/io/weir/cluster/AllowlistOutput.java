@@ -21,7 +21,7 @@ final class AllowlistOutput extends DataOutputStream implements ObjectOutput {
 
     private final Consumer<Sighting> sightings;
 
-    /** @param sightings receives each member's status (such as alive or suspect) that is serialized */
+    /** @param sightings is called for each member status (such as alive or suspect) that this stream writes */
     AllowlistOutput(OutputStream out, Consumer<Sighting> sightings) {
         super(out);
         this.sightings = sightings;

@@ -31,7 +31,7 @@ import reactor.core.publisher.Sinks;
  */
 final class LinkTransport implements Transport {
 
-    /** A fake seed address. A member list that scalecube sends to it is redirected to the unreachable peers. */
+    /** A dummy seed address. Member lists that scalecube sends to it go to the unreachable peers instead. */
     static final String MISSING = "missing:1";
 
     /** The limit for queued messages, far above normal load. Excess messages are dropped like lost packets. */
@@ -109,7 +109,7 @@ final class LinkTransport implements Transport {
     private void send(PeerAddress to, byte[] bytes) {
         PeerAddress own = resolver.apply(to);
         if (own.toString().equals(address)) {
-            return; // the destination is this node's own VIP or host name
+            return; // the address (a VIP or host name) refers to this node itself
         }
         if (stopped || !links.send(DialTarget.at(own), LinkKind.CONTROL, bytes)) {
             throw new IllegalStateException("cannot queue a message to " + to);

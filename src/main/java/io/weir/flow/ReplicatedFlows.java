@@ -20,9 +20,9 @@ import java.util.function.Predicate;
  * Tracks the flows that one peer (their owner) reports, and stores replicas of them (shadows) in this node's kernel.
  * Times are in nanoseconds.
  *
- * <p>Two nodes may forward the same flow. They then compare its idle times at growing intervals. A node gives the flow
- * up once its copy has been idle two seconds longer than the other copy (idle times are in whole seconds). If the peer
- * closes a flow that this node still forwards, this node resends the flow to the peer.
+ * <p>Two nodes may forward the same flow. They then compare their idle times for it (in whole seconds) at growing
+ * intervals. The node whose idle time is two seconds greater yields the flow to the other node. If the peer closes a
+ * flow that this node still forwards, this node resends the flow to the peer.
  *
  * <p>This class keeps a hash of each reported flow, even if the replica does not fit into the kernel's table. The
  * number of hashes is limited to twice the table's capacity. A peer that exceeds this limit counts as out of sync. Its
@@ -30,14 +30,14 @@ import java.util.function.Predicate;
  */
 final class ReplicatedFlows {
 
-    /** If both nodes forward a flow, this node gives it up once its copy has been idle this much longer. */
+    /** If this node and the peer both forward a flow, this node yields once its idle time is greater by this much. */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
     private static final long DROP_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
-     * Flows that did not fit into the replica table are requested again only when 1/16 of the table is free. The peer
-     * resends whole hash buckets of flows, which is not worthwhile if only a few flows would fit.
+     * If flows did not fit into the replica table, they are requested again once 1/FREE_PART of the table is free.
+     * Asking sooner would be wasteful, because the peer always resends whole hash buckets of flows.
      */
     private static final int FREE_PART = 16;
 
@@ -63,10 +63,11 @@ final class ReplicatedFlows {
 
     private long unreportedSince;
 
-    /** Whether the peer reported more flows than this node can track. The two nodes' flow checksums then differ. */
+    /** Whether the peer has reported more flows than this node can track. If so, the flow checksums cannot match. */
     private boolean overfull;
 
-    // The counters of ReplicationStatus.
+    // Counts of the peer's flows that did not fit (refused), that this node forwards itself (kept), and whose target is
+    // not configured here (unknown). ReplicationStatus reports them.
     long refused;
     long kept;
     long unknown;
@@ -78,7 +79,6 @@ final class ReplicatedFlows {
         this.hasOldShadows = shadows.count(owner) > 0;
     }
 
-    /** Returns the number of flows that the peer has reported as open. */
     int size() {
         return flows.size();
     }
@@ -87,7 +87,7 @@ final class ReplicatedFlows {
         return flows.digest();
     }
 
-    /** Whether the peer has reported too many flows to track. Stays true until 1/16 of the limit is free again. */
+    /** Whether the peer has reported more flows than can be tracked. Resets at 15/16 of the tracking limit. */
     boolean isOverfull() {
         overfull &= flows.size() > maxRemembered() - maxRemembered() / FREE_PART;
         return overfull;
@@ -103,7 +103,7 @@ final class ReplicatedFlows {
         return flows.containsAsIs(flows.of(flow));
     }
 
-    /** Forgets which flows a dead peer has reported. The replicas stay in the kernel, to be taken over. */
+    /** Handles the peer's death. Forgets its reports, but leaves the replicas in the kernel for a takeover. */
     void dead() {
         flows.clear();
         hasOldShadows = true;
@@ -142,8 +142,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Called when the peer has sent all of its flows in the hash buckets given to {@link #onBegin}. Forgets any other
-     * flows in those buckets. {@code all} is true if the transfer covered every bucket.
+     * Called when the peer has sent all of its flows in the hash buckets given to {@link #onBegin}. Forgets the flows
+     * in those buckets that were not resent. {@code all} is true if the transfer covered every bucket.
      */
     void onEnd(boolean all, long now) {
         int gone = flows.sweep(announced);
@@ -162,8 +162,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Asks this peer to resend its flow with these addresses and ports, if it has reported one. Another peer's flow
-     * with the same key may have overwritten the replica.
+     * Asks this peer to resend the flow with these addresses and ports, if the peer has reported such a flow. This
+     * restores a replica that was overwritten by another peer's flow with the same addresses and ports.
      */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
@@ -183,12 +183,12 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Handles the replicas of flows that this peer no longer reports. If another peer reports such a flow, the replica
-     * is reassigned to that peer. If this peer has lost its flow table, the flow is still open, so this node takes it
-     * over. Otherwise the flow has ended, and its replica is removed.
+     * Handles each replica whose flow the owning peer no longer reports. If another peer reports the flow, that peer
+     * becomes the owner. If the owner has lost its flow table, the flow is still open, so this node takes it over.
+     * Otherwise the flow has ended, and its replica is removed.
      *
-     * <p>Several nodes may take over the same flow. They cannot divide the flows among themselves, because they do not
-     * know which ones the other nodes have.
+     * <p>Several nodes may take over the same flow. They cannot divide the flows among themselves, because a node does
+     * not know which replicas the other nodes hold.
      *
      * @param all whether all peers have sent all of their flows. Until then, another peer may still report a flow
      */
@@ -215,7 +215,7 @@ final class ReplicatedFlows {
                             shadows.handOver(owner, peer, others.remove(peer));
                         }
                     },
-                    // This replica may have overwritten another peer's replica, so ask the others to resend theirs.
+                    // The replica may have overwritten that of another peer, so ask the other peers to resend the flow.
                     () -> owners.requestFromOthers(owner, flow));
             return other.isEmpty();
         };
@@ -229,22 +229,22 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Whether the peer has recreated its flow table, as after a reboot, so that the stored replicas come from its old
-     * table. The result stays true until this node has taken over the flows that the peer lost.
+     * Whether the stored replicas come from a flow table that the peer has since lost, for example in a reboot. The
+     * result stays true until this node has taken over the lost flows.
      */
     private boolean isOtherTable() {
         OptionalLong before = shadows.table(owner);
         return before.isPresent() && before.getAsLong() != table;
     }
 
-    /** Applies opened and closed flows. {@code late} is the frame's network delay in milliseconds. */
+    /** Applies the peer's reports of opened and closed flows. {@code late} is their network delay in milliseconds. */
     void apply(List<Change> changes, long late, long now) {
         long maxRemembered = maxRemembered();
         long[] fingerprints = flows.of(MappedList.of(changes, Change::flow));
         List<FlowRecord> open = new ArrayList<>();
         List<FlowRecord> both = new ArrayList<>();
         List<FlowRecord> closed = new ArrayList<>();
-        for (int i : FlowFingerprint.lastOfEach(fingerprints)) { // skip all but each flow's last change
+        for (int i : FlowFingerprint.lastOfEach(fingerprints)) { // only the last change of each flow matters
             Change change = changes.get(i);
             if (!change.open()) {
                 if (owners.isOwn(change.flow())) {
@@ -273,8 +273,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Applies the FIN or RST flags from the flow's last change before the close event at {@code index}. A close event
-     * has no flags, so without the earlier change, this node's own copy of the flow would stay open.
+     * Applies the FIN or RST flags of a flow that closes at {@code index}. The close event has no flags, so they are
+     * taken from the flow's previous change, which {@link #apply} skips. Without them, the local flow would stay open.
      */
     private void applySkippedCloseFlags(List<Change> changes, long[] fingerprints, int index, long late, long now) {
         for (int i = index - 1; i >= 0; i--) {
@@ -330,7 +330,6 @@ final class ReplicatedFlows {
         handOver(others);
     }
 
-    /** Reassigns replicated flows from this peer to the other peers that also report them. */
     private void handOver(Map<NodeId, List<FlowRecord>> others) {
         others.forEach((other, carried) -> shadows.handOver(owner, other, carried));
     }
@@ -343,8 +342,8 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         result.unknown().forEach(flow -> requests.unknown(flows.of(flow)));
-        // Both nodes forward these flows. Request them again later, to see which node should give them up. Skip a flow
-        // if the peer is too old to read this node's copy of it, because the peer would then never give the flow up.
+        // The "kept" flows are forwarded by both nodes. Request them again later, to decide which node keeps them. Skip
+        // a flow that the peer's version cannot read from this node, because the peer would never yield that flow.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

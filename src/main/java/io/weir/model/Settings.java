@@ -81,9 +81,9 @@ public record Settings(
     }
 
     public enum OnStop {
-        /** The data path continues to forward. */
+        /** The BPF programs stay attached, and keep forwarding after the process has exited. */
         KEEP,
-        /** The data path is detached, and its pins are removed. */
+        /** The BPF programs are detached, and the pinned maps and links are removed. */
         DETACH
     }
 
@@ -148,8 +148,8 @@ public record Settings(
     }
 
     /**
-     * Settings added after the first release. New record components would break users' code, so these settings are
-     * attached to the list of cluster seeds instead (see {@link AnnotatedList}).
+     * The settings that were added after the first release. Adding components to the public record would break users'
+     * code. So this object is stored as an annotation on the list of cluster seeds (see {@link AnnotatedList}).
      */
     private record Hidden(
             List<IpAddress> sourceAddresses,
@@ -238,7 +238,7 @@ public record Settings(
         return changed(copy -> copy.guards = other);
     }
 
-    /** A mutable copy of the record's components. With it, a {@code with} method sets only the changed component. */
+    /** A mutable copy of the record's components, so that each {@code with} method need only set what it changes. */
     private final class Copy {
         boolean statsEnabled = Settings.this.statsEnabled;
         Timeouts timeouts = Settings.this.timeouts;

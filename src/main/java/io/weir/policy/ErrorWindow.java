@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The samples of a sliding time window. They are kept in about ten buckets, and the oldest bucket expires first. */
+/** A circuit breaker's error statistics over a sliding time window, kept in about ten time buckets. */
 public record ErrorWindow(List<Bucket> buckets) {
 
     static final ErrorWindow EMPTY = new ErrorWindow(List.of());

@@ -32,8 +32,8 @@ public sealed interface SharedFact {
     /**
      * The result of a node's health checks. When two results are merged, the later one wins.
      *
-     * @param upheld false if the node has withdrawn its "unhealthy" result because it no longer checks the target. Any
-     *     other node whose own check fails then reports the target as unhealthy again.
+     * @param upheld whether the result still stands. A node that stops checking a target withdraws its "unhealthy"
+     *     result. Any other node whose own check fails then reports the target as unhealthy again.
      * @param byHand whether an operator set the result. It stays in force until the checks change the target's status.
      */
     record Health(boolean healthy, String error, boolean upheld, boolean byHand, HybridTime at) implements SharedFact {
@@ -64,9 +64,9 @@ public sealed interface SharedFact {
     }
 
     /**
-     * The shared state of a circuit breaker. In a merge the higher epoch wins; if the epochs are equal, open wins. To
-     * close the circuit, a node increments the last epoch that it has seen. If another node has meanwhile opened the
-     * circuit in a later epoch, the circuit therefore stays open.
+     * The shared state of a circuit breaker. When two states are merged, the higher epoch wins. With equal epochs, the
+     * open state wins. A node closes the circuit by incrementing the last epoch that it has seen. So a node with
+     * outdated knowledge cannot close a circuit that another node has opened in a later epoch.
      *
      * @param epoch a counter that starts at 1 and increases each time the circuit closes
      * @param held whether the operator opened the circuit, in which case only the operator can close it
@@ -94,8 +94,8 @@ public sealed interface SharedFact {
     }
 
     /**
-     * The shared state of a drain. A node can undo only the drains that it has seen. If another node starts a later
-     * drain concurrently, that drain stays in force.
+     * A target's drain state, as nodes exchange it. An undo cancels only the drains that the undoing node has seen. A
+     * later drain that another node has started in the meantime stays in force.
      *
      * @param began the start time of the latest known drain, by the clock of the node that started it
      * @param timeout the timeout of that drain
@@ -130,7 +130,7 @@ public sealed interface SharedFact {
     }
 
     /**
-     * The operator's override of the checks. The latest override wins.
+     * An operator's override of a target's health check results. When two are merged, the later one wins.
      *
      * @param healthy the forced health; empty once the override is released
      */

@@ -54,7 +54,6 @@ public final class HealthChecks implements AutoCloseable {
         return answer;
     }
 
-    /** Runs a check on the calling thread. */
     public CheckResult run(Probe probe) {
         try (CheckConnection connection = begin(probe)) {
             running.add(connection);
@@ -90,7 +89,7 @@ public final class HealthChecks implements AutoCloseable {
                 : result;
     }
 
-    /** Starts the check's timeout. Initializes TLS first, so that the setup time does not count against the target. */
+    /** Starts the check's timeout. TLS is initialized first, so that its setup time does not use up the timeout. */
     private CheckConnection begin(Probe probe) {
         if (probe.hasTls()) {
             tls.context(probe.check().verifyTls());

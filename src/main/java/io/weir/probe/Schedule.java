@@ -23,7 +23,7 @@ final class Schedule<K> {
     /** The minimum time between the first runs of new tasks. At most 2,000 new tasks start per second. */
     private static final Duration MIN_SPACING = Duration.ofNanos(500_000);
 
-    /** The offset from one new task to the next, as a fraction of the interval. This ratio spreads tasks evenly. */
+    /** The start offset between consecutive new tasks, as a fraction of the interval. It spreads tasks evenly. */
     private static final double GOLDEN_RATIO = 0.618_033_988_749_894_9;
 
     private final Map<K, Entry<K>> entries = new HashMap<>();
@@ -103,7 +103,7 @@ final class Schedule<K> {
         return due;
     }
 
-    /** Schedules a task's next run. Skips any run whose time has passed, or could have passed after adding jitter. */
+    /** Schedules a task's next run. Skips each run whose earliest possible time, given the jitter, has passed. */
     private void advance(Entry<K> entry, long now) {
         double maxJitter = jitter * entry.interval;
         long missed = Math.max(0, Math.floorDiv(now + (long) maxJitter - entry.regular, entry.interval) + 1);

@@ -32,7 +32,7 @@ public record ConnectionFilter(
                         || entry.target().isPresent() && isAt(entry.target().get(), flow));
     }
 
-    /** Whether the connection's target matches the filter's. A filter without a port matches all ports. */
+    /** Whether the connection's target matches the filter's target, which may omit the port to match all ports. */
     private boolean isAt(Endpoint found, Flow flow) {
         Endpoint wanted = target.orElseThrow();
         return wanted.hasPort()

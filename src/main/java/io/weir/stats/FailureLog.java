@@ -19,7 +19,7 @@ import java.util.function.Predicate;
 /** Keeps the latest failed connections, and passes them to the access log. */
 public final class FailureLog implements AutoCloseable {
 
-    /** The number of failures kept per kind, so that a flood of one kind does not evict the others. */
+    /** How many failures are kept for each kind. Separate limits keep a flood of one kind from evicting the others. */
     static final int KEPT = 1000;
 
     sealed interface Entry {}
@@ -66,7 +66,7 @@ public final class FailureLog implements AutoCloseable {
         omitted = now;
     }
 
-    /** The number of failures that the per-second limit has kept out of this log since the log was created. */
+    /** The number of failures that the per-second rate limit has dropped since this log was created. */
     public long omitted() {
         return source.omitted() - omittedAtStart;
     }

@@ -5,7 +5,7 @@ import io.weir.model.TranslatedSource;
 import java.util.Optional;
 
 /**
- * An event with the source address that the target sees.
+ * Pairs a connection event with the connection's source address as the target sees it.
  *
  * @param source the translated source; empty if the target sees the client's address
  */

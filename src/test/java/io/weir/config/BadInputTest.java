@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/** The scenarios of {@code bad-input.txt}: the errors that an operator sees after a mistake. */
+/** Tests the error messages for mistakes in a configuration. The test cases are in {@code bad-input.txt}. */
 final class BadInputTest {
 
     private static final String CHECK_TYPES = Stream.of(HealthCheck.Type.values())

@@ -51,7 +51,7 @@ class StoredListTest {
     }
 
     @Test
-    void embedded_access_lists_are_found_in_an_indented_backup() {
+    void embedded_access_lists_are_found_even_if_the_configuration_text_is_indented() {
         assertThat(allowed((TEXT + FORMAT_1).indent(2))).isEqualTo(LIST.all());
     }
 

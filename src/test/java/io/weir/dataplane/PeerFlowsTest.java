@@ -105,7 +105,7 @@ class PeerFlowsTest {
     }
 
     @Test
-    void tcp_sequence_offsets_of_a_replicated_flow_survive_restart_failover_and_resize() {
+    void tcp_sequence_offsets_of_a_replicated_flow_survive_a_restart_a_failover_and_a_table_resize() {
         Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(0xfedcba98, 0xc8));
         try (KernelDataplane first = open(100)) {
             ShadowTable shadows = first.shadows(() -> PROXIES);
@@ -143,7 +143,7 @@ class PeerFlowsTest {
     }
 
     @Test
-    void table_of_replicated_flows_survives_a_restart_and_a_resize() {
+    void replicated_flows_survive_a_restart_and_a_resize_of_the_flow_table() {
         NodeId another = new NodeId("x".repeat(64));
         long table;
         try (KernelDataplane before = open(100)) {
@@ -188,7 +188,7 @@ class PeerFlowsTest {
             Await.until("the other target is known to have none", () -> dataplane.flowsOn(2) == 0);
             assertThat(dataplane.flowsOn(1)).isPositive();
             dataplane.apply(new Write.PutTarget(3, Endpoint.of("10.0.0.3", 8080)));
-            assertThat(dataplane.flowsOn(3)).isPositive(); // no table scan has covered this new target yet
+            assertThat(dataplane.flowsOn(3)).isPositive(); // a new target counts as in use until the next table scan
             shadows.forget(PEER);
             assertThat(dataplane.flowsOn(1)).isZero();
         }

@@ -138,7 +138,10 @@ class TwoDataPathsTest {
         assertThat(isAttached(0, TcHook.Kind.LINK)).isTrue();
     }
 
-    /** Both namespaces have an interface named front0, so the name alone cannot identify the attachment. */
+    /**
+     * Asserts that a process in another network namespace is told where the data path is attached. Both namespaces have
+     * an interface named front0, so the interface's name alone would mislead that process.
+     */
     private void assertOtherNamespaceLearnsWhereItIsAttached() throws Exception {
         assertThat(inside("lb", () -> elsewhere(0))).isEmpty();
         assertThat(inside("lb", () -> hooks(0))).containsExactly("front0");

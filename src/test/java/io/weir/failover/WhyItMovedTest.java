@@ -77,7 +77,7 @@ class WhyItMovedTest {
     }
 
     @Test
-    void a_delay_on_all_processors_counts_as_a_machine_stall() {
+    void late_timers_on_all_cpus_at_once_count_as_a_stall_of_the_whole_machine() {
         Lateness lateness = new Lateness(2);
         lateness.add(0, late(0, 100));
         lateness.add(1, late(70, 150));
@@ -88,7 +88,7 @@ class WhyItMovedTest {
     }
 
     @Test
-    void a_delay_on_one_processor_is_not_a_machine_stall() {
+    void a_late_timer_on_only_one_cpu_does_not_count_as_a_stall_of_the_whole_machine() {
         Lateness lateness = new Lateness(2);
         lateness.add(1, late(0, 100));
 

@@ -19,7 +19,7 @@ final class Flows {
 
     private Flows() {}
 
-    /** A different flow for each number, all with one target. */
+    /** Returns a distinct flow for each number. All flows have the same target. */
     static FlowRecord numbered(int number) {
         return new FlowRecord(
                 Protocol.TCP,

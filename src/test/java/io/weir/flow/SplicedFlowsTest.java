@@ -56,7 +56,7 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void a_node_that_supports_spliced_flows_takes_them_over_at_once_when_their_owner_dies() {
+    void sni_routed_flows_of_a_dead_node_are_taken_over_at_once_by_a_peer_that_supports_them() {
         IntStream.range(0, 50).forEach(number -> one.splice(number, number));
         nodes.run(MOMENT);
         nodes.kill(one);
@@ -88,13 +88,13 @@ class SplicedFlowsTest {
     }
 
     @Test
-    void the_digest_detects_a_replicated_flow_with_a_wrong_sequence_offset() {
+    void comparing_checksums_repairs_a_replicated_flow_with_a_wrong_sequence_offset() {
         one.splice(1, 7);
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
-        // Reconnecting makes node one scan its flow table. Its digest (the checksums that it sends to peers) then
-        // includes the new offset.
+        // The change event was suppressed above. Reconnecting makes node one rescan its flow table, so that the
+        // checksums (digest) that it sends to its peers include the new sequence offset.
         nodes.relink(one, earlier);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);

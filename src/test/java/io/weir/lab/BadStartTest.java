@@ -84,7 +84,7 @@ class BadStartTest {
         nothingIsLeft();
     }
 
-    /** The mode AUTO does not conflict with an existing XDP program. {@link SharedHostCases} tests that mode. */
+    /** Omits XdpMode.AUTO, which tolerates an existing XDP program and is tested in {@link SharedHostCases}. */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC"})
     void weir_run_reports_an_existing_xdp_program_and_does_not_replace_it(XdpMode mode) {

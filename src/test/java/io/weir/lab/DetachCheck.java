@@ -81,7 +81,7 @@ final class DetachCheck {
         assertThat(ids.programs()).isNotEmpty();
     }
 
-    /** @param kept the runtime files that may outlast the data path */
+    /** Runs {@code weir detach}, and asserts that nothing remains on the host except the files {@code kept}. */
     void assertDetachLeavesNothing(RuntimeFile... kept) {
         assertThat(weir.detach()).isNotEmpty();
 

@@ -13,8 +13,8 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests direct server return on one node. {@link DirectReturnCases} must run first, because it needs a server without
- * the VIP, and {@link DirectReturnChoiceCases} adds the VIP to that server.
+ * Tests direct server return on one node. {@link DirectReturnCases} must run first, because it needs a server that does
+ * not have the VIP configured. {@link DirectReturnChoiceCases} then configures the VIP on that server.
  */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)

@@ -63,7 +63,7 @@ abstract class HealthCases {
     }
 
     @Test
-    void if_all_targets_are_unhealthy_all_are_used_except_one_that_was_forced_down() {
+    void if_all_targets_are_unhealthy_all_are_used_except_a_drained_one() {
         ControlSite control = shared.withNewService(2, "", settings(""));
         Console console = control.console();
         awaitFirstChecks(console);

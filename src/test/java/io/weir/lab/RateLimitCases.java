@@ -64,7 +64,7 @@ abstract class RateLimitCases {
     }
 
     @Test
-    void a_rate_limit_can_be_set_and_removed_by_a_valid_reload() throws Exception {
+    void a_reload_can_set_and_remove_a_rate_limit() throws Exception {
         String limit = ":rate-limits {:per-source {:requests-per-sec 1 :burst %d}}";
         long begun = System.nanoTime();
         write(limit.formatted(BURST));
@@ -91,8 +91,8 @@ abstract class RateLimitCases {
     /**
      * Opens many connections, and checks that no more are answered than the limit allows.
      *
-     * @param begun when the limit was set, or earlier
-     * @return how many were answered
+     * @param begun a {@link System#nanoTime} value taken before the limit was set
+     * @return the number of connections that were answered
      */
     private int requireLimited(long begun) {
         Map<String, Integer> answers = control.ask(COMING);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 
 /**
  * Tests reloading a node's configuration file under traffic. The test that sends a burst of reload signals runs last.
- * Otherwise a delayed signal could make the node load the next test's file too early.
+ * If it ran earlier, a delayed signal could make the node load the next test's file too early.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

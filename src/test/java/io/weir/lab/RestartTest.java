@@ -105,7 +105,7 @@ class RestartTest {
 
     @Test
     @Order(4)
-    void detach_after_a_kill_leaves_nothing_in_tc_mode() {
+    void detach_cleans_up_completely_after_a_node_in_tc_mode_was_killed() {
         detach.assertDetachLeavesNothing();
     }
 
@@ -119,7 +119,7 @@ class RestartTest {
 
     @Test
     @Order(6)
-    void detach_after_sigterm_leaves_nothing_in_generic_xdp_mode() throws IOException {
+    void detach_cleans_up_completely_after_a_node_in_generic_xdp_mode_got_sigterm() throws IOException {
         detach.stop(node, site.client(), "generic");
         detach.assertDetachLeavesNothing();
     }
@@ -129,7 +129,7 @@ class RestartTest {
         node.await(line -> line.contains(" ready: "));
     }
 
-    /** The two extra proxies make Weir change sysctls that a detach must restore. */
+    /** Returns the configuration. Its IPv6 and loopback proxies make Weir change sysctls that detach must restore. */
     private static String config(String mode) {
         String targets = control.targets(20, 20, 20, 20, 10, 10);
         return control.config(targets, ":when-no-target :reject", CHECKS + " :xdp-mode :" + mode)

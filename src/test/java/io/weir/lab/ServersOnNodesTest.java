@@ -42,13 +42,13 @@ class ServersOnNodesTest {
 
     /**
      * A service that translates between IPv4 and IPv6. Each node uses its own address as the NAT source, as in a BGP
-     * setup. Connections keep that source when the VIP moves. The server on the old master then receives packets from
-     * the new master that have its own host's address as their source.
+     * setup. After the VIP has moved, open connections still use the old master's address as their source. The server
+     * on the old master therefore receives packets from the network with a local source address.
      */
     private static final Service CROSS_FAMILY =
             new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");
 
-    /** The PROXY header shifts the TCP sequence numbers, so the peer needs that offset after a failover. */
+    /** A service with a PROXY header. The header shifts TCP sequence numbers, and the shift must survive a failover. */
     private static final Service WITH_HEADER = new Service(VIP, 86, 9086, CROSS_FAMILY.keys() + " :proxy-protocol :v1");
 
     private static final List<Service> SERVICES = List.of(FULL_NAT, HAIRPIN, NAT, DIRECT, CROSS_FAMILY, WITH_HEADER);
@@ -90,14 +90,14 @@ class ServersOnNodesTest {
 
         connect(client, FULL_NAT);
         connect(second.host(), FULL_NAT);
-        connect(first.host(), first.at(), FULL_NAT); // bind the client, or it would use the VIP as its source
+        connect(first.host(), first.at(), FULL_NAT); // bind explicitly, or the source would be the VIP
         connect(neighbour, HAIRPIN);
         connect(client, NAT);
         connect(client, DIRECT);
         connect(client, CROSS_FAMILY);
         connect(client, WITH_HEADER);
         Await.until("the backup has all connections as shadows", () -> {
-            askAll("at first"); // keep sending: in DSR, a UDP flow is established only after 1 s of traffic
+            askAll("at first"); // keep sending, since DSR establishes a UDP flow only after 1 s of traffic
             return shadows(second) == open.size() || connections(second) > 0;
         });
         askAll("with shadows");
@@ -136,7 +136,7 @@ class ServersOnNodesTest {
         return new Node(host, at, new Weir(host, host.role()));
     }
 
-    /** Adds the VIP as deprecated, so that the host does not use it as the source of its own connections. */
+    /** Adds the VIP. The IPv6 VIP is marked deprecated, so that the host does not pick it as a source address. */
     private static void addVip(Host host, At vip, String device) {
         host.run("ip addr add %s/32 dev %s; ip addr add %s/128 dev %2$s nodad preferred_lft 0"
                 .formatted(vip.v4(), device, vip.v6()));
@@ -176,8 +176,8 @@ class ServersOnNodesTest {
     }
 
     /**
-     * Moves the VIPs as VRRP would. In NAT mode, replies must pass through the master. So this also routes the replies
-     * of the server on the old master through the new master.
+     * Moves the VIPs as VRRP would. Also changes the old master's routes, so that the replies of its local server go
+     * through the new master. NAT mode needs that.
      */
     private void moveVips(Node from, Node to) {
         from.host().run("ip addr flush dev eth0 to %s; ip addr flush dev eth0 to %s".formatted(VIP.v4(), VIP.v6()));

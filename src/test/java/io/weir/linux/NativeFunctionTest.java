@@ -35,7 +35,7 @@ class NativeFunctionTest {
     }
 
     @Test
-    void wrong_arguments_and_freed_memory_never_reach_the_function() {
+    void a_native_call_with_wrong_arguments_or_freed_memory_fails_before_the_function_runs() {
         MemorySegment freed;
         try (Arena arena = Arena.ofConfined()) {
             freed = arena.allocateFrom("1");

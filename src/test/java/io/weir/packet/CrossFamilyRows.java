@@ -34,7 +34,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Test cases for translating TCP and UDP between IPv4 and IPv6 (RFC 7915). A case's family is that of its client. */
+/**
+ * Test cases for translating TCP and UDP between IPv4 and IPv6 (RFC 7915). The address family with which a case runs is
+ * the client's.
+ */
 final class CrossFamilyRows {
 
     private static final int UDP_CHECKSUM = 6;
@@ -183,8 +186,8 @@ final class CrossFamilyRows {
     }
 
     /**
-     * Returns a different address. For IPv6, this method swaps two 32-bit words. The swap does not change the address
-     * hash that a flow record stores, so the two addresses collide.
+     * Returns a different address. For IPv6, two 32-bit words are swapped, so that the new address has the same hash in
+     * a flow record as the original.
      */
     private static IpAddress withSwappedWords(IpAddress address) {
         return address.family() == Family.V4
@@ -327,7 +330,10 @@ final class CrossFamilyRows {
                         .at(Hook.INGRESS));
     }
 
-    /** Checks that packets of this size pass, also in the fast path, and that one more byte causes an ICMP error. */
+    /**
+     * Checks that packets of {@code mtu} bytes are forwarded by both the slow path and the fast path, and that a packet
+     * one byte larger causes an ICMP error.
+     */
     private static void limitsTo(Story story, End end, int mtu) {
         boolean v4 = end.family() == Family.V4;
         int data = mtu - (v4 ? 40 : 60);

@@ -20,10 +20,10 @@ import java.util.stream.Stream;
 /** Test cases for fragmenting an IPv4 packet that is too large for its next hop and has no DF flag (RFC 791). */
 final class FragmentationRows {
 
-    /** The payload of a fragment for NARROW_TARGET: 1,380 bytes, rounded down to a multiple of 8. */
+    /** The payload size of a fragment sent to NARROW_TARGET: 1,380 bytes fit, rounded down to a multiple of 8. */
     static final int NARROW_PIECE = 1376;
 
-    /** The payload of an IPv6 fragment of the minimum MTU. */
+    /** The payload size of an IPv6 fragment: the minimum MTU, less the IPv6 header and the fragment header. */
     private static final int IPV6_PIECE = 1280 - 40 - 8;
 
     /**
@@ -240,7 +240,7 @@ final class FragmentationRows {
                 .toList();
     }
 
-    /** Sends a packet, and expects the translated fragments of {@code datagram}. */
+    /** Sends {@code packet}. Expects it to be split into the fragments of {@code datagram}, each translated. */
     private static void isSplit(End end, Packet packet, Packet datagram) {
         List<Packet> pieces = datagram.pieces(IPV6_PIECE);
         List<Packet> expected = end.translatedPieces(datagram, IPV6_PIECE);
@@ -255,9 +255,9 @@ final class FragmentationRows {
     /**
      * Sends a packet that must be split into {@code fragments} fragments. Calls {@code check} to verify each fragment.
      *
-     * <p>To fragment a packet, the data path injects a copy at ingress for each fragment. BPF_PROG_TEST_RUN does not
-     * run the program on injected packets, so this method passes each copy to the program itself, with the same
-     * skb->cb.
+     * <p>To fragment a packet, the data path injects a copy at ingress for each fragment. Under BPF_PROG_TEST_RUN,
+     * injected packets never reach the program. This method therefore runs the program on each copy explicitly, with
+     * the same skb->cb.
      */
     static void split(Story story, Side side, Packet packet, int fragments, ObjIntConsumer<Step> check) {
         DataPath path = story.path();

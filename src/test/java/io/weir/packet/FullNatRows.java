@@ -100,7 +100,7 @@ final class FullNatRows {
                         }),
                 Row.of("no interface has to forward", story -> {
                     Translated connection = fullNat(story).connects();
-                    story.node(setup -> setup); // clears the cached next hops
+                    story.node(setup -> setup); // reinstalling the setup clears the cached next hops
                     story.here(Side.QUIET, connection.request(ACK)).sent(connection.forwarded(connection.request(ACK)));
                     story.here(Side.QUIET, connection.reply(ACK)).sent(connection.returned(connection.reply(ACK)));
                 }),
@@ -168,8 +168,9 @@ final class FullNatRows {
                     Translated itself = Translated.usual(story).of(TARGET).fromPort(40_000);
                     itself.begins();
                     Packet synAck = itself.reply(story.synAck(TARGET, TARGET));
-                    // The client has the target's address here, so the test's Step class expects this reply to be
-                    // counted as a request. Move the expected counts to the reply counters.
+                    // In this hairpin case, client and target have the same address, so the test helper Step mistakes
+                    // this reply for a request. Move the expected counts from the request counters to the reply
+                    // counters.
                     int bytes = synAck.network().length;
                     story.target(synAck)
                             .counting(TARGET, Count.PACKETS_FORWARD, -1)

@@ -20,8 +20,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests two CPUs that each get a copy of the SYN-ACK and the ACK of the same connections. The first CPU runs XDP, whose
- * fast path reads the flow record without locking. The second runs either XDP or TC, which has no fast path.
+ * Tests a race in which two CPUs process duplicates of a handshake's SYN-ACK and ACK at the same time. The first CPU
+ * runs XDP, whose fast path reads the flow record without locking. The second runs either XDP or TC, which has no fast
+ * path.
  */
 @KernelTest
 class HandshakeRaceTest extends SurroundedTest {
@@ -29,8 +30,8 @@ class HandshakeRaceTest extends SurroundedTest {
     private static final int ROUNDS = 400;
 
     /**
-     * The number of client ports. One flow table bucket must hold all their flows, even in IPv6, plus one extra record
-     * that a duplicate packet may create.
+     * The number of client ports, each with one flow. It is small because the test's flow table has a single bucket.
+     * That bucket must hold all the flows, even in IPv6, plus one record that a duplicate packet may create.
      */
     private static final int PORTS = 7;
 
@@ -81,7 +82,7 @@ class HandshakeRaceTest extends SurroundedTest {
         other.get();
     }
 
-    /** Sends each packet at the same moment as the other thread, provided that both threads get a CPU. */
+    /** Sends the frames in step with the other thread, as long as both threads are scheduled on a CPU. */
     private static void send(DataPath path, Hook hook, List<Arrival> arrivals, AtomicInteger ready) {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         for (int i = 0; i < arrivals.size(); i++) {

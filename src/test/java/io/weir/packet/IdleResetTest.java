@@ -44,8 +44,8 @@ class IdleResetTest extends SurroundedTest {
     private static final int TIMEOUT = 50;
 
     /**
-     * The idle time after which the reset is due. A flow's timestamp is updated at most once per second, so the data
-     * path waits one second longer than the timeout.
+     * The idle time in seconds after which a connection is reset. The data path adds one second to the timeout, because
+     * it updates a flow's last-seen time at most once per second.
      */
     private static final double DUE = TIMEOUT + 1.1;
 
@@ -59,7 +59,7 @@ class IdleResetTest extends SurroundedTest {
             story.pool(resetting(TIMEOUT));
             story.handshake();
             story.later(0.9);
-            story.asks(story.tcp(CLIENT, VIP, ACK)); // too soon to update the timestamp
+            story.asks(story.tcp(CLIENT, VIP, ACK)); // within 1 s, so the flow's last-seen time is not updated
             expireAfter(story, TIMEOUT - 0.1);
             assertThat(isReset(story, CLIENT, VIP)).isFalse();
 
@@ -97,7 +97,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void udp_flows_and_the_connections_of_other_proxies_are_not_reset() {
+    void the_idle_reset_skips_udp_flows_and_proxies_that_do_not_enable_it() {
         run(Family.V4, story -> {
             story.node(setup -> setup.with(Setup.vip(OTHER_VIP, Family.V4, Setup.OTHER_PROXY, Setup.GROUP)));
             story.pool(resetting(TIMEOUT));
@@ -131,7 +131,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void a_half_closed_connection_is_reset_but_a_closed_one_is_not() {
+    void the_idle_reset_applies_to_a_half_closed_connection_but_not_to_a_fully_closed_one() {
         run(Family.V4, story -> {
             story.node(Setup::withEvents);
             story.pool(resetting(TIMEOUT));
@@ -160,7 +160,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void a_connection_is_reset_even_if_its_timeout_is_longer_than_idle_flows_are_normally_kept() {
+    void the_idle_reset_works_even_if_the_timeout_exceeds_the_usual_lifetime_of_an_idle_flow_record() {
         run(Family.V4, story -> {
             int timeout = Setup.TCP_MEMORY_SECONDS + 100;
             story.pool(resetting(timeout));
@@ -172,7 +172,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void the_idle_time_of_a_dead_peers_connection_starts_with_its_first_packet_on_this_node() {
+    void a_connection_taken_over_from_a_dead_peer_is_not_reset_as_idle_before_its_first_packet_here() {
         run(Family.V4, story -> {
             story.pool(resetting(TIMEOUT));
             story.carriedByPeer(TCP);
@@ -190,7 +190,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void a_peers_idle_reset_does_not_end_a_connection_that_is_active_here() {
+    void an_idle_reset_reported_by_a_peer_is_ignored_if_the_connection_is_active_on_this_node() {
         run(Family.V4, story -> {
             takeOver(story);
             deleteOnPeer(story, DUE);
@@ -199,7 +199,7 @@ class IdleResetTest extends SurroundedTest {
     }
 
     @Test
-    void a_peers_idle_reset_ends_a_connection_that_is_idle_here_too() {
+    void an_idle_reset_reported_by_a_peer_ends_the_connection_if_it_is_also_idle_on_this_node() {
         run(Family.V4, story -> {
             takeOver(story);
             story.later(TIMEOUT);

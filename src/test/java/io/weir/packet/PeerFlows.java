@@ -11,7 +11,7 @@ import io.weir.model.Protocol;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Makes flows as a peer reports them. */
+/** Creates flow records for tests, in the form in which a peer node would replicate them. */
 public final class PeerFlows {
 
     public static final NodeId PEER = new NodeId("peer");

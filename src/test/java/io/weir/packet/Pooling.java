@@ -21,7 +21,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The load balancing options of all listeners. They replace the values that {@link Installation} wrote to the BPF maps.
+ * Load balancing options that a test applies to all listeners. They overwrite the values that {@link Installation} has
+ * written to the BPF maps.
  *
  * @param flags the bits of {@code enum service_flag}
  * @param access the access list: true allows a client prefix, and false denies it
@@ -131,8 +132,8 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
     }
 
     /**
-     * Clears load balancing state before the options change to {@code next}. Skips the maps that the data path does not
-     * read with those options.
+     * Clears the load balancing state in the BPF maps before a test switches to the options {@code next}. Maps that the
+     * data path does not read with the new options are left as they are.
      */
     static void forget(BpfObjects objects, Pooling next) {
         DataPath.deleteAll(objects.map(MapShape.PERSISTENCE));
@@ -144,8 +145,8 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
     }
 
     /**
-     * Clears all load balancing state except the session persistence entries. If a client still reaches the same server
-     * afterwards, the test knows that persistence is the cause.
+     * Clears all load balancing state except the session persistence entries. A test can then be sure that a client
+     * which returns to the same server does so because of persistence.
      */
     static void forgetAllButClients(BpfObjects objects) {
         Stream.of(MapShape.TURNS, MapShape.LOADS, MapShape.FIRST_CHOICES, MapShape.SAVED_SYNS)

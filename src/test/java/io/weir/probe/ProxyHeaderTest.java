@@ -72,7 +72,7 @@ class ProxyHeaderTest {
     }
 
     @Test
-    void a_targets_health_check_inherits_the_proxy_protocol_key_from_the_health_check_of_its_proxy() {
+    void a_targets_health_check_inherits_the_proxy_protocol_setting_from_the_proxy_level_check() {
         HealthCheck check = ConfigFile.parse("""
                 {:proxies [{:name "web" :listen {:port 80} :health-check {:proxy-protocol false}
                             :default-target {:ip "10.0.0.1" :port 8080 :health-check {:expected-codes [200]}}}]}
@@ -98,7 +98,7 @@ class ProxyHeaderTest {
     }
 
     @Test
-    void a_check_of_a_different_port_sends_no_proxy_protocol_header() {
+    void a_health_check_on_a_port_other_than_the_targets_sends_no_proxy_protocol_header() {
         Endpoint target = Endpoint.of("10.0.0.1", 8080);
         HealthCheck usual = HealthCheck.DEFAULT;
         HealthCheck elsewhere = new HealthCheck(

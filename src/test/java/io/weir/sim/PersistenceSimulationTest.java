@@ -25,9 +25,9 @@ class PersistenceSimulationTest {
     private static final int CLIENTS = 5;
 
     /**
-     * The minimum time between two events of one client. Nodes send an entry's age and not a timestamp, so an entry
-     * that is delayed in the network looks newer than it is. This time exceeds the network delay, so a delayed entry
-     * cannot appear newer than the entry of the next event.
+     * The minimum time between two changes of one client's persistence entry. It must exceed the network delay. Nodes
+     * send an entry's age instead of a timestamp, so a delayed entry looks newer than it is, and could otherwise win
+     * over the next change.
      */
     private static final int APART_MS = 4_000;
 
@@ -99,7 +99,7 @@ class PersistenceSimulationTest {
         });
     }
 
-    /** Randomly connects the client through some node, clears its entry there, or does nothing. */
+    /** At random, binds the client to a server on some node, clears the client's entry on a node, or does nothing. */
     private static void happen(World world, Key key, Map<Key, Optional<Endpoint>> latest) {
         List<NodeId> running = List.copyOf(world.running());
         if (running.isEmpty() || world.random().nextBoolean()) {

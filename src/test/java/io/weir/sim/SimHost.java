@@ -11,7 +11,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** A simulated host: its clock, its links, and its process if one runs. */
+/** A simulated host. It has a clock and links to its peers, and may be running a process. */
 final class SimHost implements Host {
 
     private final World world;
@@ -156,7 +156,7 @@ final class SimHost implements Host {
             return false;
         }
         if (link.broken) {
-            link.underWay.merge(lane, 1, Integer::sum); // the queue fills up, because a broken link delivers nothing
+            link.underWay.merge(lane, 1, Integer::sum); // a broken link never delivers, so its queue fills up
             return true;
         }
         long arrival = Math.max(link.lastArrival.getOrDefault(lane, 0L), world.time() + world.delay());

@@ -40,8 +40,8 @@ final class Shrinker {
     }
 
     /**
-     * Removes these parts (services, events or features) from the scenario if it still fails without them. Otherwise
-     * tries to remove each half of the list separately.
+     * Removes these parts (services, events or features) from the scenario, provided that the scenario still fails
+     * without them. If it does not, tries again with each half of the list.
      */
     private void drop(List<String> parts) {
         List<String> kept = new ArrayList<>(smallest.scenario().parts());

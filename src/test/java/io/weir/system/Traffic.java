@@ -24,7 +24,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 
-/** Opens the connections of all services. */
+/** Generates the client traffic of a system test, by opening connections to all of its services. */
 final class Traffic implements AutoCloseable {
 
     private static final Duration INTERVAL = Duration.ofMillis(200);
@@ -65,19 +65,19 @@ final class Traffic implements AutoCloseable {
         opener.join();
     }
 
-    /** Expects Weir to deny this client from now on, and to serve the other client in the access list files. */
+    /** Notes that the access list files now deny this client. Weir must still serve the other listed client. */
     synchronized void expectBlocked(Address client) {
         blocked = Optional.of(client);
     }
 
-    /** Stops opening connections from the clients in the access list files, because the files are about to change. */
+    /** Pauses the connections from the clients that the access list files name. Call this before changing the files. */
     synchronized void pauseListedClients() {
         blocked = Optional.empty();
     }
 
     /**
-     * Opens connections from the clients that the access list files name. The denied client tries to connect on every
-     * call, so that the test notices if a node is even briefly without its access list.
+     * Opens connections from the clients that are named in the access list files. The denied client tries on every
+     * call, so that the test notices if a node stops enforcing its access list even briefly.
      */
     private synchronized void openListed(Service service) {
         for (Address client : Address.LISTED_CLIENTS) {
@@ -105,8 +105,8 @@ final class Traffic implements AutoCloseable {
             clients.add(Address.DENIED_CLIENT);
         }
         Kind kind = any(brief);
-        // Replace two of three UDP flows with TCP connections. A UDP flow counts towards its target's connection limit
-        // for seconds after its last datagram, so many flows would exhaust the limit.
+        // Open a TCP connection instead of a UDP flow two times out of three. A UDP flow counts towards its target's
+        // connection limit for seconds after its last datagram, so more UDP flows would exhaust that limit.
         boolean skips = kind == Kind.UDP && random.nextInt(3) > 0;
         open(plan(service, skips ? Kind.CLIENT_CLOSES : kind, any(clients)));
     }
@@ -164,7 +164,7 @@ final class Traffic implements AutoCloseable {
         prepare(plan).ifPresent(Prepared::start);
     }
 
-    /** A connection whose socket is bound. */
+    /** A connection that is ready to start: its socket is bound, but not yet connected. */
     record Prepared(Connection connection, Runnable client) {
         Connection start() {
             Thread.startVirtualThread(client);

@@ -14,9 +14,9 @@ final class Violation extends RuntimeException {
     private static final Duration POLL = Duration.ofMillis(250);
 
     enum Invariant {
-        /** An established connection keeps its server and every byte, except where the manual says that it ends. */
+        /** An established connection stays on its server and loses no data, unless the manual says that it ends. */
         CONNECTIONS_SURVIVE,
-        /** When a connection ends, both ends learn of it. */
+        /** When a connection ends, both the client and the server notice. */
         BOTH_ENDS_LEARN,
         /** New connections succeed, apart from a bounded time around a failure. */
         NEW_CONNECTIONS_SUCCEED,
@@ -32,7 +32,7 @@ final class Violation extends RuntimeException {
          */
         SERVER_IS_ELIGIBLE,
         PERSISTENCE_HOLDS,
-        /** With {@code :per-datagram}, one socket gets answers from every server that its route uses. */
+        /** With {@code :per-datagram}, the datagrams of one client socket are spread over all servers of its route. */
         DATAGRAMS_SPREAD,
         /**
          * With {@code :on-idle :reset}, both ends of an idle connection are reset. A reset before the timeout violates
@@ -43,7 +43,7 @@ final class Violation extends RuntimeException {
         NO_FALSE_OUTAGE,
         /** If a node refuses to reload or start because of a damaged file, its error message names that file. */
         REFUSALS_SAY_WHY,
-        /** Nodes start, find each other, notice failures and accept commands. */
+        /** Routine operations work: nodes start, find each other, notice failures and accept commands. */
         OPERATIONS_SUCCEED;
 
         Violation violated(String message) {

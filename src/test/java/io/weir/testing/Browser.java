@@ -106,8 +106,8 @@ public final class Browser implements AutoCloseable {
 
     /**
      * Speeds up the timers of pages opened from now on, so that a test need not wait for minutes. The page's clock
-     * skips ahead only when a timer fires. If it ran fast all the time, a slow response would look like a timeout, and
-     * the page would report the Weir node as unreachable.
+     * jumps ahead only when a timer fires. If the clock ran fast all the time, a slow response would look like a
+     * timeout, and the page would report the Weir node as unreachable.
      */
     public void hasten(int times) {
         devTools("Page.addScriptToEvaluateOnNewDocument", Map.of("source", """

@@ -14,12 +14,12 @@ public final class Namespaces implements AutoCloseable {
     private final String prefix;
     private final List<String> names = new ArrayList<>();
 
-    /** Creates an empty set. {@code prefix} keeps the namespace names apart from those of concurrent tests. */
+    /** Creates no namespace yet. {@code prefix} keeps the names distinct from those of concurrent tests. */
     public Namespaces(String prefix) {
         this(prefix, "");
     }
 
-    /** @param instance keeps the names apart from those of other sets with the same prefix in this process */
+    /** @param instance makes the names unique if this process creates several objects with the same prefix */
     public Namespaces(String prefix, String instance) {
         this.prefix = Leftovers.ownName(prefix) + "-" + instance;
     }
@@ -78,7 +78,7 @@ public final class Namespaces implements AutoCloseable {
         delete(names.reversed());
     }
 
-    /** Deletes namespaces with one process. Those that are already gone are skipped. */
+    /** Deletes the namespaces with a single {@code ip} command. Namespaces that no longer exist are skipped. */
     static void delete(List<String> names) {
         String commands =
                 names.stream().map(name -> "netns delete " + name + "\n").collect(Collectors.joining());

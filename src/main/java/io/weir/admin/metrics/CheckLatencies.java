@@ -25,7 +25,7 @@ public final class CheckLatencies {
         targets.computeIfAbsent(target, _ -> new Histogram(BOUNDS)).add(latency);
     }
 
-    /** Passes each target in {@code present} to the visitor with its histogram. Discards all other histograms. */
+    /** Visits the histogram of each target in {@code present}, and discards the histograms of all other targets. */
     void forEach(Set<ProxyTarget> present, BiConsumer<ProxyTarget, Histogram> visitor) {
         targets.keySet().retainAll(present);
         present.forEach(

@@ -99,7 +99,6 @@ final class Dashboard {
             }
         }
 
-        /** Whether an If-None-Match header (RFC 9110) matches this file. */
         boolean matches(String ifNoneMatch) {
             return Arrays.stream(ifNoneMatch.split(","))
                     .map(String::strip)

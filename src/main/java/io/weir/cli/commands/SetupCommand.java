@@ -260,7 +260,7 @@ final class SetupCommand extends Subcommand {
             throw CommandFailure.usage(
                     "--join needs --token or --token-file, and otherwise accepts only --interface and --source-address, or --from: 'weir cluster invite' on a node of the cluster prints the command");
         }
-        // Read this host's files first, so that an unreadable file does not waste the single-use token.
+        // Read the --from file before joining, so that a read error does not waste the single-use join token.
         Optional<Switchover> switchover = Optional.ofNullable(from)
                 .map(file -> new Switchover(services(), Switchover.read(services(), file, Optional.empty()), etc));
         List<IpAddress> ownSources = SetupQuestions.addresses("--source-address", BgpOptions.addresses(sources));

@@ -33,7 +33,7 @@ abstract class TextCommand extends NodeCommand {
 
     private static final Pattern MARKED = Pattern.compile("^\\h*" + MARK + "(\\S+)\\h*(\\R|\\z)", Pattern.MULTILINE);
 
-    /** Matches an EDN string, a comment, or (as group 1) a control character between tokens, such as a form feed. */
+    /** Captures control characters between EDN tokens as group 1. Matches strings and comments only to skip them. */
     private static final Pattern CONTROL_AS_BLANK =
             Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|;[^\\r\\n]*+|([\\x00-\\x1f&&[^\\t\\r\\n]])");
 
@@ -65,9 +65,9 @@ abstract class TextCommand extends NodeCommand {
     }
 
     /**
-     * Applies the file's text. Returns true if it was applied, or if it would change nothing.
+     * Applies the configuration in the file. Returns true if it was applied, or if it would change nothing.
      *
-     * @param isRestore whether to apply the text even if the configuration has changed since it was downloaded
+     * @param isRestore whether to apply the file even if the cluster's configuration has changed since its download
      */
     final boolean apply(NodeClient node, Path file, String name, boolean isRestore) {
         String text = Failures.ofConfig(() -> ConfigFile.revisionText(file));

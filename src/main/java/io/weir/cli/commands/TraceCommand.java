@@ -155,9 +155,9 @@ final class TraceCommand extends NodeCommand {
     private static String line(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // If the IP addresses are unchanged, this is direct server return, so print the target instead of repeating
-        // them. There are two exceptions. An ICMP error may be on its way to the client. And if Weir fragments a
-        // packet, it translates only the fragments, so the traced packet is unchanged.
+        // Direct server return forwards a packet with unchanged IP addresses, so print its target instead. Two other
+        // kinds of packet also look unchanged, and are excluded: an ICMP error, which may be going to the client, and a
+        // packet that Weir has fragmented, because only its fragments are translated.
         if (out.equals(in)
                 && packet.verdict().equals("forwarded")
                 && !packet.reason().equals(Optional.of("fragmented"))

@@ -64,7 +64,7 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
         return total() > 0 && statistic() < LIMIT;
     }
 
-    /** The shares in percent, ordered by server name. */
+    /** Formats each server's share of the connections in percent, ordered by server name. */
     String shares() {
         StringBuilder text = new StringBuilder();
         new TreeMap<>(counts)

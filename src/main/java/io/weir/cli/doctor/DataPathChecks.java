@@ -131,7 +131,7 @@ public final class DataPathChecks {
                         : ""));
     }
 
-    /** @param flows the flow table's usage and capacity, both measured in entries, with two entries per connection */
+    /** @param flows the flow table's usage and capacity in entries; each connection takes two entries */
     static List<Finding> counts(Table flows, Map<Reason, Long> verdicts) {
         List<Finding> findings = new ArrayList<>();
         findings.add(KernelChecks.limit(

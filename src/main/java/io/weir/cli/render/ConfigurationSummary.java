@@ -44,7 +44,7 @@ public final class ConfigurationSummary {
         return routes == 0 ? "" : " with " + Plural.of(routes, "SNI route");
     }
 
-    /** If IP forwarding is on, warns of listeners that have no address, because they also capture routed traffic. */
+    /** Warns about wildcard listeners if IP forwarding is on, because they would also capture routed traffic. */
     public static List<String> warnings(Desired desired) {
         return forwardsPackets()
                 ? desired.proxies().stream()

@@ -51,7 +51,7 @@ public final class Table {
     }
 
     public void print(PrintWriter out) {
-        out.println(String.join("\n", lines())); // join the lines first, because each println is a system call
+        out.println(String.join("\n", lines())); // one println for all lines, to save system calls
     }
 
     /** Prints the table with its last column wrapped, so that lines are not longer than {@link #WIDTH}. */
@@ -73,7 +73,7 @@ public final class Table {
         wrapped.print(out);
     }
 
-    /** Wraps text at blanks. A word that is longer than a line is not divided. */
+    /** Wraps text at spaces. A word that is longer than a line is not split. */
     private static List<String> wrap(String text, int width) {
         if (text.length() <= width && !text.startsWith(" ") && !text.endsWith(" ")) {
             return List.of(text);

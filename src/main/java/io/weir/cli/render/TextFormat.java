@@ -47,7 +47,7 @@ public final class TextFormat {
         return millis.map(TextFormat::duration).orElse("-");
     }
 
-    /** The constant's name in the admin API, or a question mark if a newer node sent an unknown one. */
+    /** Returns the constant's name in the admin API, or "?" for null (a value that only a newer node knows). */
     public static String word(@Nullable Enum<?> constant) {
         return constant == null ? "?" : ViewJson.kebab(constant);
     }

@@ -65,7 +65,7 @@ public final class SetupUndo {
                 .getOrDefault(addresses, Optional.of(addresses))
                 .map(AddressFile::read)
                 .orElse(List.of());
-        // Use "ip address flush", because "ip address delete" fails if the service never added the address.
+        // Use "ip address flush", because "ip address delete" would fail for an address that was never added.
         AddressFile.read(addresses).stream()
                 .filter(address -> !kept.contains(address))
                 .forEach(address -> before.add(List.of(("ip address flush to " + address).split(" "))));
@@ -79,12 +79,11 @@ public final class SetupUndo {
         return etc.resolve(daemon).resolve(daemon + ".conf");
     }
 
-    /** Whether the file will still exist after the undo, which is the case unless setup created it. */
+    /** Whether the file will exist after the undo. The undo removes only the files that setup has created. */
     private boolean hasCopy(Path file) {
         return record.copies().getOrDefault(file, Optional.of(file)).isPresent();
     }
 
-    /** The steps of {@link #run}, one per line. */
     public List<String> plan() {
         List<String> lines = new ArrayList<>();
         before.forEach(command -> lines.add("  " + String.join(" ", command)));

@@ -23,9 +23,9 @@ public interface FactListener {
     /** Asks this node to check these targets again, because the peers' reports on their health are no longer valid. */
     void recheck(Set<ProxyTarget> targets);
 
-    /** Reports that the nodes no longer share these kinds of target state. Earlier reports of these kinds are void. */
+    /** Reports that the nodes have stopped sharing these kinds of target state. Discard earlier reports of them. */
     void unshared(Set<Kind> kinds);
 
-    /** Reports the targets that peers check instead of this node, each with those peers. Replaces the last report. */
+    /** Reports which peers run the health checks of each target that this node skips. Replaces the last report. */
     void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets);
 }

@@ -28,7 +28,7 @@ import java.util.function.Predicate;
  */
 final class FactWriter {
 
-    /** The default frame version. Compared with version 1, it adds the health check hash and operator-set health. */
+    /** The default frame version. Version 2 added a hash of the health check, and health set by an operator. */
     static final int BASE_VERSION = 2;
 
     /**
@@ -50,7 +50,7 @@ final class FactWriter {
     /** Maximum length of an error or reason in bytes. Longer texts are truncated. */
     static final int MAX_TEXT_BYTES = 240;
 
-    /** The maximum size of a list element in bytes. It fits 64-byte names, an address, two timestamps and a text. */
+    /** The maximum size of a list element in bytes: enough for 64-byte names, an address, two times and a text. */
     private static final int MAX_MEMBER_BYTES = 800;
 
     private static final int HEAD = 4;

@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 
 /**
  * A node's identity, sent encrypted when two nodes connect. Later versions may append fields, so trailing bytes are
- * ignored. The boolean fields are sent as bits of a capability byte, which the oldest format lacks. That byte is full,
- * so a second one follows the other fields.
+ * ignored. The boolean fields are sent as bits of two capability bytes, which older versions may omit. The second of
+ * these bytes comes after the other fields.
  *
  * @param boot a random id that changes whenever the node's process restarts
  * @param age the time since the node started. It is not a timestamp, because the clocks of hosts differ
@@ -59,7 +59,7 @@ public record Identity(
 
         public static final Standing UNKNOWN = new Standing(false, List.of(), List.of());
 
-        /** The maximum size of {@code owners} and of {@code incomplete}. Older versions limit an identity's size. */
+        /** The maximum length of each list. It is needed because older versions limit the size of an identity. */
         private static final int MAX_MARKS = 64;
 
         public Standing {
@@ -102,7 +102,7 @@ public record Identity(
         this(node, boot, address, age, true, hostName, true, true, standing, true, true, true);
     }
 
-    /** Whether the node supports {@link LinkKind#CONFIG} links. They share a capability bit with persistence. */
+    /** Whether the node supports {@link LinkKind#CONFIG} links. The bit for session persistence also signals this. */
     public boolean takesConfigLinks() {
         return holdsPersistence;
     }

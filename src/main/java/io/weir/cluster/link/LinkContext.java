@@ -57,7 +57,7 @@ record LinkContext(
         }
     }
 
-    /** @param tokens invitation keys that a caller may use in addition to the cluster's keys */
+    /** @param tokens invitation keys, which a connecting node may use instead of one of the cluster's keys */
     Handshake handshake(List<ClusterKey> tokens) {
         LinkSecurity now = security.get();
         return new Handshake(

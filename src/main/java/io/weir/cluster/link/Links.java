@@ -54,7 +54,7 @@ public final class Links implements AutoCloseable {
      * Opens the listening port. Connections are accepted only after {@link #start} is called.
      *
      * @param bind the address to listen on and to connect from; may be the wildcard address of its family
-     * @param self supplies this node's identity, which is read for each connection because it contains the node's age
+     * @param self supplies this node's identity anew for each new connection, because the identity includes the uptime
      * @throws IOException if the port cannot be opened
      */
     public Links(IpAddress bind, int port, LinkSecurity security, Supplier<Identity> self, LinkHandler handler)

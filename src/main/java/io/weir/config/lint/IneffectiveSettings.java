@@ -319,7 +319,6 @@ public final class IneffectiveSettings {
         }
     }
 
-    /** Warns about HTTP-only keys in a health check that does not use HTTP. */
     private void warnOfHttpOnlyKeys(String check, HealthCheck.Type type) {
         if (type == HealthCheck.Type.HTTP || type == HealthCheck.Type.HTTPS || type == HealthCheck.Type.NONE) {
             return;

@@ -49,7 +49,7 @@ public final class FlowCommands implements AutoCloseable {
         batch.run();
     }
 
-    /** Asks the data path to delete flows. If Java raced a packet to delete a flow, its end could be counted twice. */
+    /** Has the data path delete the flows. A deletion from Java could race with a packet, and be counted twice. */
     public void end(List<Flow> flows) {
         runAll(flows, (flow, command) -> {
             FlowCommandCodec.writeEnds(

@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Counts the half-open flows of each target. These flows are missing from the active count, but can last as long as
- * active flows. For example, an unanswered UDP flow has the full UDP timeout. A connection that was established while
- * the table was full is stored as half open, but has the timeout of established flows.
+ * Counts the half-open flows of each target. The count of active flows omits them, although they can last just as long.
+ * For example, an unanswered UDP flow has the full UDP timeout. A connection that was established while the table was
+ * full is stored as half open, but has the timeout of established flows.
  *
  * <p>The data path keeps a count for each target. Counting by proxy needs a table scan, which blocks the engine. So the
  * scan runs at most once a second, and less often for a large table. Not thread-safe.
@@ -27,10 +27,10 @@ public final class HalfOpenTargets {
     /** The minimum pause after a scan, as a multiple of the scan's duration. */
     private static final int PAUSE = 10;
 
-    /** How long draining a target waits for more replies after the last datagram of a {@code :per-datagram} flow. */
+    /** How long after the last datagram of a {@code :per-datagram} flow a drain waits for the target's replies. */
     private static final Duration ANSWER_TIME = Duration.ofSeconds(3);
 
-    /** How long a drain waits for a target to acknowledge a PROXY header, after the flow's last packet. */
+    /** How long after a flow's last packet a drain waits for the target to acknowledge the flow's PROXY header. */
     private static final Duration HEADER_TIME = Duration.ofSeconds(30);
 
     private final BpfMap table;
@@ -61,8 +61,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Returns the number of half-open flows from one proxy to a target, from a flow table scan at most a second old.
-     * After a slow scan, the next scan must wait ({@link #PAUSE}). Meanwhile, this returns the total for all proxies.
+     * Returns the number of half-open flows from one proxy to a target, from a flow table scan at most a second old. If
+     * a new scan is needed but must still wait (see {@link #PAUSE}), returns the target's total over all proxies.
      */
     public long on(int proxy, int target) {
         if (on(target) == 0) {
@@ -94,9 +94,9 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Whether a drain can stop waiting for a half-open flow before its timeout. There are two cases. A
-     * {@code :per-datagram} flow has had enough time for its replies. Or a flow's PROXY header is still unacknowledged,
-     * perhaps because this node lost the VIP during the handshake. Such a flow would stay for hours.
+     * Whether a drain can ignore a half-open flow that has not timed out yet. This is true for a {@code :per-datagram}
+     * flow whose replies are no longer expected. It is also true for an idle flow with an unacknowledged PROXY header,
+     * which would otherwise stay for hours. That can happen if this node loses the VIP during the handshake.
      */
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);
@@ -106,7 +106,7 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Whether a DSR flow was adopted mid-stream and never confirmed by a later packet. A stray packet, such as a
+     * Whether a DSR flow was first seen mid-stream, and no later packet has confirmed it. A stray packet, such as a
      * client's RST after a failover, creates such a flow. The flow stays for hours, so a drain must not wait for it.
      */
     private static boolean isUnconfirmedDsrAdoption(StoredFlow stored) {

@@ -21,8 +21,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Assigns numbers, starting at 1, to the peers whose flows are replicated to this node. The number and the peer's name
- * are written to a map before any flow uses the number, so that they survive a crash. Not thread-safe.
+ * Assigns numeric ids ("peer numbers"), starting at 1, to the peers whose flows are replicated to this node. An id and
+ * its peer's name are stored in a BPF map before any flow uses the id, so that they survive a crash. Not thread-safe.
  */
 final class ShadowOwners {
 
@@ -30,7 +30,7 @@ final class ShadowOwners {
     private final BpfMap map;
     private final IntToLongFunction shadowCount;
 
-    /** @param shadowCount returns how many replicated flows carry a given peer number */
+    /** @param shadowCount returns the number of flows replicated from a peer, given that peer's numeric id */
     ShadowOwners(BpfMap map, IntToLongFunction shadowCount) {
         this.map = map;
         this.shadowCount = shadowCount;
@@ -43,7 +43,6 @@ final class ShadowOwners {
                 .boxed();
     }
 
-    /** Returns the peers that have replicated flows on this node. */
     Set<NodeId> all() {
         Set<NodeId> all = new TreeSet<>();
         numbers.forEach((owner, number) -> {
@@ -54,7 +53,7 @@ final class ShadowOwners {
         return all;
     }
 
-    /** Returns the peer numbers that replicated flows carry, but that belong to no known peer. */
+    /** Returns the peer ids that appear in replicated flows, but for which no peer name is stored. */
     Set<Integer> nameless() {
         return inUse().filter(number -> !numbers.containsValue(number)).collect(Collectors.toSet());
     }
@@ -99,8 +98,8 @@ final class ShadowOwners {
     }
 
     /**
-     * Stores the id of the peer's flow table. Does nothing if all peer numbers are taken. Without a number, none of the
-     * peer's flows are stored either.
+     * Stores the id of the peer's flow table. Does nothing if the peer cannot get a number because all are taken. In
+     * that case, none of the peer's flows are stored either.
      */
     void noteTable(NodeId owner, long table) {
         number(owner).ifPresent(number -> write(number, owner, table));

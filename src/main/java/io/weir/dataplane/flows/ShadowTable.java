@@ -41,7 +41,7 @@ public final class ShadowTable implements Shadows {
     private boolean hasAskedForPortIndex;
 
     /**
-     * Opens the table. Flows that an earlier process replicated are kept if their peer is known, and dropped otherwise.
+     * Opens the table. Replicas left by an earlier process are dropped unless their peer's name is still stored.
      *
      * @param objects the loaded programs, which must outlive this object
      * @param createPortIndex called before the first flow with a translated source port is stored
@@ -123,7 +123,7 @@ public final class ShadowTable implements Shadows {
         OptionalInt owner = owners.known(from);
         OptionalInt newOwner = owners.number(to);
         if (owner.isEmpty() || newOwner.isEmpty()) {
-            return; // A peer has no number, so the flows keep their old owner until its next full sync.
+            return; // one of the peers has no id, so the flows keep their old owner until the next full sync
         }
         commands.runAll(flows, (flow, command) -> {
             codec.write(command, FlowCommandAbi.ORDER_TURN, owner.getAsInt(), flow, sources);
@@ -174,7 +174,7 @@ public final class ShadowTable implements Shadows {
 
     @Override
     public long capacity() {
-        // Read the map directly. SettingsTable would mmap and munmap it, which takes fifty times as long.
+        // Read the map directly: going through SettingsTable would mmap and munmap it, which is fifty times slower.
         return NodeAbi.Settings.MAX_FLOWS.get(objects.map(MapShape.SETTINGS).get(0));
     }
 
@@ -184,7 +184,7 @@ public final class ShadowTable implements Shadows {
     }
 
     /**
-     * Runs a command on each matching flow that is replicated from the peers with these numbers.
+     * Runs the command {@code work} on each replica that matches the filter and whose peer id is in {@code numbers}.
      *
      * @return the number of flows that were changed
      */

@@ -63,7 +63,7 @@ final class AccessLists {
     /**
      * Removes all access lists except the given ones.
      *
-     * @param isComplete false if the map may hold lists that this process does not know, which forces a scan of the map
+     * @param isComplete whether this process knows all lists in the map. If false, the map is always scanned
      */
     void retain(Set<Long> used, boolean isComplete) {
         if (written.retainAll(used) || !isComplete) {

@@ -10,14 +10,14 @@ import io.weir.dataplane.flows.FlowCommandCodec;
 import io.weir.model.Flow;
 
 /**
- * A flow read from the maps of an earlier process. States and flags have the same values in all versions.
+ * A flow read from an earlier Weir process's BPF maps. States and flags have the same values in all versions.
  *
  * @param protocol the IP protocol number
  * @param flags the bits of {@code enum flow_flag}
  * @param answered the ANSWERED_* bits of a half-open flow
  * @param proxy the proxy's number
  * @param index the target's index
- * @param acknowledgment the field {@code acknowledgment} of {@code struct flow}
+ * @param acknowledgment the raw field {@code acknowledgment} of {@code struct flow}; its meaning depends on the state
  * @param scales the TCP window scales of an SNI-routed flow, otherwise 0
  * @param seen the time of the last packet, in jiffies
  * @param created the time when the flow was established, in jiffies; for a half-open flow, when it began

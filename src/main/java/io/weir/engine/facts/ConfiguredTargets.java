@@ -21,7 +21,7 @@ final class ConfiguredTargets {
 
     private ConfiguredTargets() {}
 
-    /** Returns all targets, including addresses that a host name had earlier, because DNS may return them again. */
+    /** Returns all targets. For a host name, this includes its former addresses, because DNS may return them again. */
     static Set<ProxyTarget> of(Desired desired, Observed observed) {
         return desired.proxies().stream()
                 .flatMap(proxy -> Stream.concat(

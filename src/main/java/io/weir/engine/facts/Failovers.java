@@ -73,9 +73,9 @@ public final class Failovers {
     }
 
     /**
-     * Classifies the targets of a group. A target goes into {@code needed} if it must serve traffic, and into
-     * {@code replaced} if a backup serves in its place. A drain applies to all groups of a proxy. So a target that is
-     * in several groups stays drained as long as a backup replaces it in any of them.
+     * Classifies the targets of a group. A target goes into {@code needed} if it must serve traffic, and into {@code
+     * replaced} if a backup serves in its place. A target can be in several groups of a proxy, but has only one drain.
+     * It stays drained as long as a backup replaces it in any of these groups.
      */
     private void sort(
             String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {
@@ -104,7 +104,7 @@ public final class Failovers {
                         .isPresent();
     }
 
-    /** Whether a target counts as failed on all nodes. A failure that only this node sees must not start a drain. */
+    /** Whether a target counts as failed cluster-wide. A failure seen only by this node must not drain the target. */
     private boolean hasFailedForAll(ProxyTarget target) {
         Cluster.Sync sync =
                 state.requireDesired().settings().control().cluster().sync();

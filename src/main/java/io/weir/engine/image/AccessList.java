@@ -20,7 +20,7 @@ import java.util.function.BiConsumer;
 public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes> denied) {
     public static final AccessList NONE = known(0);
 
-    /** Creates an instance that stands for lists already in the kernel. It has only their checksum, {@code id}. */
+    /** Creates a placeholder for lists that are already in the kernel. It holds only their checksum, {@code id}. */
     public static AccessList known(long id) {
         return new AccessList(id, Optional.empty(), Optional.empty());
     }
@@ -33,7 +33,7 @@ public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes>
         return new AccessList(id, allowed, denied);
     }
 
-    /** Calls {@code rule} for each prefix, with true to allow it. For a repeated prefix, the later call wins. */
+    /** Passes each prefix to {@code rule}, with true for allow or false for deny. Later calls override earlier ones. */
     public void forEach(BiConsumer<Cidr, Boolean> rule) {
         for (Family family : Family.values()) {
             rule.accept(new Cidr(new IpAddress(family, 0, 0), 0), allowed.isEmpty());

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The engine's input queue. It holds up to 4,096 commands, and one merged {@link Fact} (observation) per type. */
+/** The engine's input queue. It holds up to 4,096 commands. Observations ({@link Fact}) of one type are merged. */
 final class Mailbox {
 
     static final int CAPACITY = 4096;
@@ -81,7 +81,7 @@ final class Mailbox {
     /**
      * Waits until an event arrives, the timeout expires or the mailbox is closed. May return early.
      *
-     * @param takesCommands whether a command that is already queued ends the wait
+     * @param takesCommands whether to return at once if a command is already queued
      */
     synchronized void await(long milliseconds, boolean takesCommands) throws InterruptedException {
         if (!closed && facts.isEmpty() && (!takesCommands || commands.isEmpty())) {

@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Reads the data path's counters at intervals, for circuits and drains. */
+/** Periodically reads the data path's counters, for circuit breakers and for targets that are being drained. */
 final class PeriodicCounts {
 
     /** How often counters are read for circuit breakers, which need a reading at least every second. */
@@ -64,7 +64,7 @@ final class PeriodicCounts {
         if (wantsCircuits(state, desired)) {
             next = Math.min(next, circuitsAt);
         } else {
-            previous = Map.of(); // so that a circuit breaker that is enabled later ignores earlier errors
+            previous = Map.of(); // forget the last reading, so a breaker enabled later ignores older errors
         }
         if (wantsDrains(state)) {
             next = Math.min(next, drainsAt);
@@ -190,7 +190,7 @@ final class PeriodicCounts {
         return new Event.Counted(totals, samples, remaining);
     }
 
-    /** Returns how much the counters have grown, or zero if they were reset for a new target with the same index. */
+    /** Returns how much the counters have grown. Returns zero if they were reset because the index was reused. */
     private static Sample increase(Tally before, Tally after) {
         if (after.syns() < before.syns() || after.handshakes() < before.handshakes()) {
             return Sample.NONE;
@@ -227,7 +227,7 @@ final class PeriodicCounts {
         return state.conditions().drains().values().stream().anyMatch(PeriodicCounts::isCounted);
     }
 
-    /** Whether to count a drain's connections. Counting continues after a timeout, until no connection is left. */
+    /** Whether a drain's connections still need counting. After the drain times out, they do until none is left. */
     private static boolean isCounted(Drain drain) {
         return drain instanceof Drain.Draining
                 || drain instanceof Drain.TimedOut && drain.course().current() > 0;

@@ -9,7 +9,7 @@ public final class TrustedProcess {
 
     private TrustedProcess() {}
 
-    /** Whether root, this user or the service's user runs the process. False if it has exited. */
+    /** Whether the process belongs to root, the current user or Weir's service user. False if it has exited. */
     public static boolean is(long pid) {
         try {
             int user = Trust.id(Files.readAllLines(Path.of("/proc", Long.toString(pid), "status")), "Uid:");

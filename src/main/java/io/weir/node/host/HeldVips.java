@@ -49,7 +49,7 @@ public final class HeldVips {
     }
 
     /**
-     * @param roles the roles by VRRP instance
+     * @param roles this host's last reported role (such as master or backup) in each VRRP instance
      * @param listeners the listeners' addresses; an empty value means any address
      * @param addresses this host's addresses, with their interfaces
      */
@@ -79,7 +79,7 @@ public final class HeldVips {
                         .toList();
     }
 
-    /** Returns the listeners' addresses: an empty set if the BPF maps are unreadable, or no set if none are pinned. */
+    /** Returns the listeners' addresses. The set is empty if the BPF maps are unreadable, and absent without maps. */
     private static Optional<Set<Optional<IpAddress>>> listeners(Path pinPath) {
         try {
             return PinnedDataplane.open(pinPath).map(HeldVips::listeners);
@@ -140,7 +140,7 @@ public final class HeldVips {
         return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(named));
     }
 
-    /** Returns the VIPs in keepalived's file; empty if keepalived is not running or the list may be incomplete. */
+    /** Returns the VIPs in keepalived's configuration. Empty if keepalived is not running, or some may be missing. */
     static Optional<Set<IpAddress>> moving() {
         return keepalived()
                 .map(HeldVips::fileOf)

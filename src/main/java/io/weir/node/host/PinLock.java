@@ -85,7 +85,7 @@ public final class PinLock implements AutoCloseable {
         }
     }
 
-    /** A hash of the pin path. It selects the byte in the lock file, and is part of the {@link RuntimeFile} names. */
+    /** Hashes the pin path. The hash is the offset of the byte to lock, and appears in {@link RuntimeFile} names. */
     public static long position(Path pinPath) {
         return Hashes.crc32(Pins.canonical(pinPath).toString());
     }

@@ -23,13 +23,13 @@ public enum RuntimeFile {
     ROLES("vips-%1$d", OwnFiles.FOR_ALL, 1),
     /** The VIPs that the node has seen on this host. */
     HELD_VIPS("held-%1$d", OwnFiles.FOR_ALL, 4),
-    /** The node's configuration problems, one per line, for {@code weir doctor}, which does not use the admin API. */
+    /** The configuration's problems, one per line. {@code weir doctor} reads them here instead of from the API. */
     CONFIG_PROBLEMS("config-%1$d", OwnFiles.FOR_GROUP, 1),
     /** The health and recovery state of the targets. */
     HEALTH("health-%1$08x", OwnFiles.FOR_ALL, 256),
     /** A copy of the configuration revision that the node is running. */
     RUNNING_REVISION("running-%1$08x", OwnFiles.FOR_GROUP, 256),
-    /** Keeps the node in standby until the next reboot. See {@link StandbyFile}. */
+    /** If this file exists, the node is in standby. The file disappears at reboot. See {@link StandbyFile}. */
     STANDBY("standby-%1$08x", OwnFiles.FOR_ALL, 1),
     /** The result of the last reload. */
     RELOAD("reload-%1$d", OwnFiles.FOR_OWNER, 64);

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Finds VIPs that no host answers for, by ARP or neighbour discovery. This works without knowing the VRRP master. */
+/** Uses ARP or neighbour discovery to find VIPs that no host holds. It need not know which node is VRRP master. */
 public final class UnansweredAddresses {
 
     private UnansweredAddresses() {}

@@ -20,25 +20,25 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The allow and deny lists whose files on this node differ from the active lists. The cluster's configuration includes
- * a copy of each list, so only the node where the operator edits a list needs its file. Other nodes ignore their
- * outdated files. A missing file never stops a reload, because a replaced or restored host has only the stored copy.
+ * The allow and deny lists whose files on this node differ from the active lists. The cluster's configuration stores a
+ * copy of each list, so a file is needed only on the node where the operator edits it. Other nodes ignore their
+ * outdated files. A missing file never fails a reload, because a rebuilt host has only the stored copy.
  *
  * @param changed the new content, by file
  * @param ignored a warning for each changed file that is ignored, and for each loaded file that has disappeared
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /** Changes no list. Applying it still adds any active list that the stored cluster configuration lacks. */
+    /** An empty update. Applying it still stores the active lists that the cluster's configuration lacks. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**
-     * Reads the list files, and compares them with the active lists.
+     * Reads the files of the allow and deny lists, and compares them with the active lists.
      *
      * @param text the text of the running configuration revision
      * @param directory the only directory from which files may be read
      * @param self the name of this node
-     * @throws ConfigException if a file cannot be read or has an invalid line, unless the file is a stale copy
+     * @throws ConfigException if a file is unreadable or invalid, unless another node has loaded a newer version
      */
     static ListUpdate read(String text, Map<Path, Prefixes> active, Optional<Path> directory, String self) {
         Map<Path, StoredList> stored = StoredList.in(text, "");
@@ -83,7 +83,7 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
         return new ListUpdate(changed, ignored);
     }
 
-    /** Whether the file is older than the time. Uses the ctime, because copying tools preserve the mtime. */
+    /** Whether the file was last changed before {@code time}. Uses ctime, as copying tools may preserve the mtime. */
     private static boolean isOlder(Path file, long time) {
         try {
             return ((FileTime) Files.getAttribute(file, "unix:ctime")).toMillis() < time;

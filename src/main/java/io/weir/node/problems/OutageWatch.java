@@ -54,7 +54,6 @@ public final class OutageWatch implements AutoCloseable {
         return this;
     }
 
-    /** Adds a detector that reports at most one problem. */
     public OutageWatch addSingle(Kind kind, Supplier<Optional<String>> text) {
         return add(
                 kind,
@@ -62,7 +61,7 @@ public final class OutageWatch implements AutoCloseable {
                         .toList());
     }
 
-    /** Caches the result of {@code reader} for one poll, so that detectors can share it. Failures are not cached. */
+    /** Wraps {@code reader} so that it runs once per poll and detectors share its result. Failures are not cached. */
     public synchronized <T> Supplier<T> oncePerPoll(Supplier<T> reader) {
         Map<Supplier<T>, T> result = new HashMap<>();
         resultsOfPoll.add(result);

@@ -57,7 +57,7 @@ class NodeClientTest {
     }
 
     @Test
-    void the_first_json_field_can_be_read_before_the_response_is_complete() throws IOException {
+    void the_client_can_read_the_first_json_field_of_a_response_before_the_rest_arrives() throws IOException {
         CompletableFuture<Void> peeked = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
         NodeClient.Pending page = clientOf(exchange -> {
                     exchange.sendResponseHeaders(200, 0);
@@ -73,7 +73,7 @@ class NodeClientTest {
     }
 
     @Test
-    void the_paging_cursor_is_also_found_at_the_end_of_a_response() throws IOException {
+    void the_paging_cursor_is_found_even_if_it_is_the_last_field_of_a_response() throws IOException {
         NodeClient client = clientOf(exchange -> {
             exchange.sendResponseHeaders(200, 0);
             send(exchange, "{" + ROWS + ",\"next\":\"there\"}");
@@ -103,7 +103,7 @@ class NodeClientTest {
     }
 
     @Test
-    void redirects_are_not_followed_because_they_would_leak_the_key() throws IOException {
+    void redirects_are_not_followed_because_they_could_leak_the_api_key() throws IOException {
         NodeClient client = clientOf(exchange -> {
             exchange.getResponseHeaders().add("Location", "/elsewhere");
             exchange.sendResponseHeaders(302, -1);
@@ -114,7 +114,7 @@ class NodeClientTest {
     }
 
     @Test
-    void a_200_response_with_an_empty_json_object_does_not_count_as_ready() throws IOException {
+    void the_readiness_check_rejects_a_200_response_with_an_empty_json_object() throws IOException {
         NodeClient client = clientOf(exchange -> {
             exchange.sendResponseHeaders(200, 0);
             send(exchange, "{}");
@@ -125,7 +125,7 @@ class NodeClientTest {
     }
 
     @Test
-    void a_409_for_a_full_table_is_reported_as_an_error() throws IOException {
+    void a_409_for_a_full_table_is_an_error_and_does_not_mean_that_the_change_is_already_made() throws IOException {
         NodeClient client = clientOf(exchange -> {
             exchange.sendResponseHeaders(409, 0);
             send(exchange, "{\"code\": \"no-room\", \"error\": \"the table is full\"}");
@@ -155,7 +155,7 @@ class NodeClientTest {
     }
 
     @Test
-    void the_client_waits_for_a_slow_response_while_the_health_endpoint_answers() throws IOException {
+    void the_client_keeps_waiting_for_a_slow_response_as_long_as_the_node_answers_liveness_probes() throws IOException {
         CompletableFuture<Void> probed = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
         NodeAddress address = clientOf(exchange -> {
                     if (exchange.getRequestMethod().equals("POST")) {

@@ -19,7 +19,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the certificates that the command line trusts, and the error for a read-only key. */
+/** Tests which TLS certificates the CLI trusts, and how it reports that an API key is read-only. */
 class TrustedCertificatesTest {
 
     private static final String KEY = "not-so-secret";

@@ -82,8 +82,8 @@ class ConnectionPrinterTest {
 
     @Test
     void a_connection_list_that_ends_before_its_last_page_is_reported_as_a_failure() throws IOException {
-        // Use a server that serves only the first page. Stopping a real node once output appears would be too late,
-        // because the second page is requested before the first is printed.
+        // Simulate a node that dies after the first page. Stopping a real node when output appears would be too late,
+        // because the CLI requests the second page before it prints the first.
         HttpServer firstPageOnly = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (Rig rig = new Rig()) {
             rig.flows.add(1_200);
@@ -130,7 +130,7 @@ class ConnectionPrinterTest {
     }
 
     @Test
-    void reading_the_pinned_flow_table_stops_at_the_row_limit() {
+    void the_scan_of_the_flow_table_stops_when_the_row_limit_is_reached() {
         ConnectionRows.print(this::table, _ -> visited % 2 == 0, 2_500, new ConnectionPrinter(out, false));
 
         assertThat(text.toString().lines()).hasSize(1 + 2_500);

@@ -76,7 +76,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void apply_with_the_restore_option_ignores_the_parent_revision_named_in_the_backup() throws IOException {
+    void apply_with_the_restore_option_does_not_check_which_revision_the_backup_was_made_from() throws IOException {
         run("history", "current");
         String backup = Files.writeString(directory.resolve("backup.edn"), out.toString())
                 .toString();
@@ -90,7 +90,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_backup_with_large_address_lists_may_exceed_the_usual_size_limit() throws IOException {
+    void a_backup_with_embedded_access_lists_may_exceed_the_size_limit_of_a_configuration_file() throws IOException {
         String text = "{:proxies []}\n;; weir-list 1 /list lb-1 1 0 " + "A".repeat(9 << 20) + "\n";
         Path backup = Files.writeString(directory.resolve("backup.edn"), text);
 
@@ -156,7 +156,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.1", "10.0.0.1:any"})
-    void target_remove_treats_an_omitted_port_and_the_port_any_as_the_same_target(String target) {
+    void target_remove_finds_a_target_without_a_port_by_its_address_with_or_without_the_suffix_any(String target) {
         rig.operations.replace(ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :ports [80 81]} :default-target [\"10.0.0.1\" \"10.0.0.2\"]}]}",
                 ""));

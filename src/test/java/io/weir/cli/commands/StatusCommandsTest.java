@@ -96,7 +96,7 @@ class StatusCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void the_top_command_prints_plain_pages_and_exits_if_there_is_no_terminal() throws IOException {
+    void without_a_terminal_the_top_command_prints_plain_text_without_escape_sequences() throws IOException {
         count();
         assertThat(run("top", "-n", "2", "--interval", "0.1")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())

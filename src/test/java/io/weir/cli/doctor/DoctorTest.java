@@ -65,7 +65,7 @@ class DoctorTest {
     }
 
     @Test
-    void a_link_local_backend_is_tested_on_its_interface() {
+    void a_link_local_backend_is_tested_through_the_interface_named_in_its_zone() {
         assertThat(Reachability.of(Endpoint.parse("[fe80::1%none0]:80"))).contains("there is no interface none0");
     }
 }

@@ -15,7 +15,7 @@ class ManualPagesTest {
     private static final class Program {}
 
     @Test
-    void examples_keep_their_line_breaks_and_paragraphs_are_reflowed() {
+    void manual_pages_keep_the_line_breaks_of_examples_and_reflow_paragraphs() {
         String page = new ManualPages(new CommandLine(new Program())).pages().get("weir");
         assertThat(page)
                 .contains(

@@ -39,7 +39,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_damaged_revision_file_does_not_lose_or_renumber_earlier_revisions() {
+    void a_damaged_revision_file_does_not_cause_other_revisions_to_be_lost_or_renumbered() {
         List<Header> chain = chain(6);
         History history = of(chain).without(chain.get(1)).without(chain.get(3));
 
@@ -67,7 +67,7 @@ class HistoryTest {
     }
 
     @Test
-    void two_initial_revisions_with_different_access_lists_conflict_unless_one_has_a_child_revision() {
+    void initial_revisions_with_different_access_lists_conflict_unless_the_history_has_a_second_revision() {
         Header plain = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
@@ -80,7 +80,7 @@ class HistoryTest {
     }
 
     @Test
-    void initial_revisions_do_not_conflict_if_only_one_embeds_its_access_lists() {
+    void initial_revisions_do_not_conflict_if_they_differ_only_in_that_one_embeds_its_access_lists() {
         for (String file : List.of("text\n", "text")) {
             for (long time : List.of(1L, 9L)) {
                 Header plain = revision(Optional.empty(), time, file);
@@ -100,7 +100,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_revision_that_diverges_from_an_already_pruned_revision_is_reported_as_lost() {
+    void a_revision_that_branches_off_a_pruned_part_of_the_history_is_reported_as_lost() {
         List<Header> chain = chain(210);
         Header other = revision(Optional.of(chain.getFirst()), 100, "other");
 
@@ -109,7 +109,7 @@ class HistoryTest {
     }
 
     @Test
-    void a_conflicting_initial_revision_is_reported_only_once() {
+    void a_conflicting_initial_revision_is_not_reported_again_after_the_conflict_was_settled() {
         Header first = chain(1).getFirst();
         Header other = revision(Optional.empty(), 2, "other");
         History history = of(List.of(first, other));

@@ -63,7 +63,7 @@ class HelloKeysTest {
     }
 
     @Test
-    void the_file_and_the_java_api_both_enforce_the_timeout_limits() {
+    void the_configuration_file_and_the_java_api_both_enforce_the_limits_of_the_tls_hello_timeout() {
         assertThatThrownBy(() -> file(":hello-timeout-ms 99 :when-no-name :drop"))
                 .hasMessageContainingAll("hello-timeout-ms: 99 is below 100", "when-no-name: ", ":reject");
         assertThatThrownBy(() -> proxy("").with(ProxyOption.HELLO_TIMEOUT, Optional.of(Duration.ofMinutes(6))))

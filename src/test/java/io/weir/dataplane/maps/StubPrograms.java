@@ -12,8 +12,8 @@ import java.util.Map;
 public final class StubPrograms {
 
     /**
-     * Each stub refers to a map, so that a test can detect a leaked stub by the map that it keeps alive. A "?" before a
-     * section name tells libbpf to load the program only on request.
+     * Each stub program uses a map. A leaked stub therefore keeps that map alive, which a test can detect. A "?" before
+     * a section name tells libbpf to load the program only on request.
      */
     private static final byte[] STUBS = Clang.object("""
             #include <linux/pkt_cls.h>

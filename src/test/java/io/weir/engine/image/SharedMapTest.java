@@ -52,7 +52,7 @@ class SharedMapTest {
     }
 
     @Test
-    void changing_one_of_ten_thousand_entries_copies_fewer_than_a_hundred() {
+    void changing_one_of_ten_thousand_map_entries_copies_fewer_than_a_hundred_entries() {
         Map<Integer, String> all = new HashMap<>();
         for (int i = 0; i < 10_000; i++) {
             all.put(i, "same");

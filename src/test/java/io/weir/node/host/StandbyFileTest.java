@@ -25,7 +25,7 @@ class StandbyFileTest {
     }
 
     @Test
-    void leaving_standby_also_removes_the_runtime_file() throws IOException {
+    void leaving_standby_also_ends_a_standby_that_was_set_only_until_reboot() throws IOException {
         file().setUntilReboot();
         assertThat(file().exists()).isTrue();
 

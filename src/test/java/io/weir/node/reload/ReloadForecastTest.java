@@ -31,7 +31,7 @@ class ReloadForecastTest {
     }
 
     @Test
-    void only_settings_that_need_a_restart_are_reported() {
+    void a_reload_is_predicted_to_be_refused_only_for_settings_that_need_a_restart() {
         Desired started = config(80, ":max-connections 1000");
 
         assertThat(refusals(started, started, config(81, ":max-connections 2000 :udp-timeout-sec 5")))

@@ -17,8 +17,8 @@ final class Peers {
     }
 
     /**
-     * Whether a peer's flow has the same client port and target as a flow to another VIP. A reply from the target would
-     * then match both flows.
+     * Whether a peer's flow has the same client address, client port and target as a stored replica for another VIP. A
+     * reply from the target would then match both flows.
      */
     boolean isAmbiguous(FlowRecord flow) {
         Flow told = flow(flow);
@@ -43,8 +43,8 @@ final class Peers {
     }
 
     /**
-     * Adds a replica of a peer's flow. This node may have picked up the connection already, which means that it
-     * forwards the connection without having seen its handshake. In that case, this node becomes the owner at once.
+     * Adds a replica of a peer's flow. If this node is already forwarding the same connection, which it first saw
+     * mid-stream (PICKED_UP), this node becomes the flow's owner at once.
      */
     void put(NodeId owner, FlowRecord told, Choice choice, Setup setup) {
         if (putShadow(owner, told, setup)
@@ -54,8 +54,8 @@ final class Peers {
     }
 
     /**
-     * Stores a replica of a peer's flow, and returns whether it was stored. If this node already forwards the same
-     * flow, the local flow is kept if it is newer or had packets recently. Otherwise the peer becomes the flow's owner.
+     * Stores a replica of a peer's flow, and returns whether it was stored. If this node forwards the same flow itself,
+     * it keeps the flow if its own record is newer or was active recently. Otherwise the peer becomes the owner.
      */
     boolean putShadow(NodeId owner, FlowRecord told, Setup setup) {
         Flow flow = flow(told);
@@ -64,7 +64,7 @@ final class Peers {
         if (standing != null) {
             boolean same = standing.answer().equals(flow.answer());
             if (!same && !standing.owner.equals(owner) && memory.now - standing.created < age(told)) {
-                return false; // keep the stored flow, because it is the later connection from this client port
+                return false; // keep the stored flow, which is the newer connection from this client port
             }
             if (same) {
                 standing.owner = owner;

@@ -52,7 +52,7 @@ final class Table {
                 .orElse(null);
     }
 
-    /** All flows from the same client port, in any state. */
+    /** Returns all other flows with this flow's client address, client port and protocol, in any state. */
     List<Flow> ofPort(Flow flow) {
         return flows.stream()
                 .filter(other ->
@@ -108,7 +108,7 @@ final class Table {
         turn(flow);
     }
 
-    /** Moves a half-open flow to the end of the eviction order. Any other flow becomes exempt from eviction. */
+    /** Makes a half-open flow the last candidate for eviction. A flow in any other state is never evicted. */
     void turn(Flow flow) {
         flow.turn = flow.isIn(Flow.HALF_OPEN) ? ++turns : 0;
     }

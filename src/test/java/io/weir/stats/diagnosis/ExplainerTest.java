@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the wording of {@code weir explain} for given predictions. The lab tests check the predictions. */
+/** Tests how {@code weir explain} words the data path's decisions. The lab tests check the decisions themselves. */
 class ExplainerTest {
 
     private static final String FULL_NAT = ":mode :full-nat ";
@@ -111,7 +111,7 @@ class ExplainerTest {
     }
 
     @Test
-    void in_per_datagram_mode_the_traffic_shares_do_not_depend_on_connection_limits() {
+    void the_traffic_shares_explained_for_per_datagram_mode_ignore_connection_limits() {
         Node node = new Node(PER_DATAGRAM, "");
         assertThat(node.explain("share", UDP, CLIENT, Choice.DATAGRAM, SOURCE))
                 .containsExactly("75.0 % to 10.0.0.1:80", "25.0 % to 10.0.0.2:80");
@@ -119,7 +119,7 @@ class ExplainerTest {
                 .contains("75.0 % to 10.0.0.1:80 while no target has reached :max-connections");
     }
 
-    /** 10.9.0.2 is the source address of a connection that began on a peer. */
+    /** In the second row, 10.9.0.2 is a peer's source address, as for a connection that began on that peer. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             10.9.0.1    | :source-addresses ["10.9.0.1"] :source-networks ["10.9.0.0/28"] | 10.9.0.1 lies in :source-networks, so the other nodes continue
@@ -138,7 +138,7 @@ class ExplainerTest {
     }
 
     @Test
-    void the_failover_step_appears_only_for_replicated_source_nat_flows_in_a_BGP_cluster() {
+    void explain_mentions_failover_only_for_replicated_source_nat_flows_in_a_BGP_cluster() {
         assertThat(new Node(FULL_NAT, CLUSTER + ROUTED).explain("failover", TCP))
                 .isEmpty();
         assertThat(new Node(FULL_NAT, BGP + ROUTED).explain("failover", TCP)).isEmpty();
@@ -150,7 +150,7 @@ class ExplainerTest {
     }
 
     @Test
-    void the_idle_reset_applies_to_tcp_and_uses_the_timeout_of_the_proxy_or_the_default() {
+    void explain_mentions_the_idle_reset_only_for_tcp_and_with_the_effective_timeout() {
         Node node = new Node(":on-idle :reset :connection-timeout-sec 60", "");
         assertThat(node.explain("idle", TCP)).containsExactly("both ends are reset after 60 s without a packet");
         assertThat(node.explain("idle", UDP)).isEmpty();
@@ -171,7 +171,7 @@ class ExplainerTest {
     }
 
     @Test
-    void fragmentation_is_mentioned_only_for_ipv4_datagrams_that_weir_itself_would_fragment() {
+    void explain_mentions_fragmentation_only_for_ipv4_datagrams_that_weir_would_fragment() {
         Node node = new Node(FULL_NAT, "");
         assertThat(node.explain("size", UDP)).singleElement().asString().endsWith("is fragmented");
         assertThat(new Node(":mode :dsr :encapsulation :ipip", "").explain("size", UDP))
