@@ -51,7 +51,10 @@ __noinline bool confirmed_read(struct scratch *scratch, __u32 id, enum direction
 	       flow_is_unchanged(flow, word, rewrite_dependency(&scratch->rewrite));
 }
 
-/* Returns the next step for a packet without a confirmed flow. This includes a packet whose flow was just ended. */
+/*
+ * Returns the next step of balance() for a packet that has no confirmed flow, either because none was found or because
+ * the flow has just been ended.
+ */
 static __always_inline enum step without_confirmed_flow(struct scratch *scratch)
 {
 	scratch->id = NO_FLOW;

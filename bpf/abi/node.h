@@ -14,7 +14,7 @@
 enum link_flag {
 	LINK_REDIRECT = 1, /* the interface accepts frames that XDP redirects */
 	LINK_SCATTERED = 2, /* the interface also accepts multi-buffer XDP frames */
-	LINK_STACKED = 4, /* the interface is a VLAN device, a bridge or a bond, and so receives its packets through other interfaces */
+	LINK_STACKED = 4, /* the interface is a VLAN device, bridge or bond, stacked on other interfaces */
 	/*
 	 * XDP may mistake a VLAN's frame for an untagged frame. The flag is set if the NIC strips VLAN tags before XDP
 	 * runs, and this interface or its bond has VLAN devices.
@@ -41,8 +41,8 @@ WEIR_ASSERT_SIZE(struct link, 8);
 struct retiring_link {
 	__u32 interface;
 	/*
-	 * A proxy ID, or 0. The data path looks up only keys in which this field is 0. The map also has one key for
-	 * each proxy that used the interface, so that user space can recover those proxies' IDs after a restart.
+	 * A proxy ID, or 0. The data path looks up only the key with 0 in this field. The map also has one key for each
+	 * proxy that listened on the interface, so that user space can recover the proxy IDs after a restart.
 	 */
 	__u32 proxy;
 };
@@ -50,8 +50,8 @@ WEIR_ASSERT_SIZE(struct retiring_link, 8);
 
 /*
  * A local MAC is a destination MAC that an interface accepts. An interface may have several, for example the virtual
- * MACs of VRRP. The lookup key consists of the MAC, followed by the low 16 bits of the interface index. Each MAC
- * is also stored with ANY_INTERFACE.
+ * MACs of VRRP. The map key consists of the MAC, followed by the low 16 bits of the interface index. Each MAC is stored
+ * a second time with the index ANY_INTERFACE, for lookups that ignore the interface.
  */
 #define ANY_INTERFACE 0
 #define LOCAL_MAC_MASK 0xffffffffffffULL
@@ -68,7 +68,7 @@ WEIR_ASSERT_SIZE(struct own_address, 20);
  * A key of the map "announcements", see two_masters.h. There are two kinds:
  *
  * - A key whose MAC is zero records that another host has announced the address on this interface.
- * - A key with a MAC records that this host has dropped that neighbour's ARP request or neighbour solicitation.
+ * - A key with a MAC records that this host dropped an ARP request or neighbour solicitation sent from that MAC.
  */
 struct announcement_key {
 	struct own_address address;
@@ -87,7 +87,7 @@ struct server_mac {
 WEIR_ASSERT_SIZE(struct server_mac, 24);
 
 enum expiry_pause {
-	EXPIRY_PAUSE_SECONDS = 60, /* the longest time for which flow expiry can be paused, see settings.expiry_paused_until */
+	EXPIRY_PAUSE_SECONDS = 60, /* the longest pause of flow expiry, see settings.expiry_paused_until */
 };
 
 enum settings_flag {
@@ -95,8 +95,8 @@ enum settings_flag {
 	SETTINGS_TOTALS = 2, /* count the packets and bytes of each flow */
 	SETTINGS_LIMIT_SOURCES = 4, /* limit the new connections of each client */
 	SETTINGS_LIMIT_TARGETS = 8, /* limit the new connections to each target */
-	SETTINGS_PROVEN_SOURCES = 16, /* with LIMIT_SOURCES: only completed handshakes count against the limit */
-	SETTINGS_PROVEN_TARGETS = 32, /* with LIMIT_TARGETS: only completed handshakes count against the limit */
+	SETTINGS_PROVEN_SOURCES = 16, /* with SETTINGS_LIMIT_SOURCES: count only completed handshakes */
+	SETTINGS_PROVEN_TARGETS = 32, /* with SETTINGS_LIMIT_TARGETS: count only completed handshakes */
 	SETTINGS_KEYED = 64, /* select targets with a keyed hash, using settings.hash_key */
 	SETTINGS_PROTECT = 128, /* drop client packets addressed to a target instead of a VIP, see output/guard.h */
 	SETTINGS_LIMIT_CONNECTIONS = 256, /* some target has :max-connections */
@@ -108,30 +108,32 @@ enum settings_flag {
  * jiffies.
  */
 struct settings {
-	__u32 generation; /* raised when links, routes or neighbours change, which invalidates cached hops */
+	__u32 generation; /* incremented when links, routes or neighbours change, to invalidate cached next hops */
 	__u32 flags;	  /* enum settings_flag */
 	__u32 hz;	  /* jiffies in a second */
 	__u32 buckets;	  /* the number of buckets in the flow table */
 	__u64 table_key;  /* the secret key of the flow table's hash; it never changes while the table exists */
-	__u32 special_interfaces;  /* bit n is set if some interface with index % 32 == n strips VLAN tags or is a bond member */
+	/* A filter for interfaces that strip VLAN tags or are bond members. Each one sets bit (index % 32). */
+	__u32 special_interfaces;
 	__u32 seed;	  /* the seed of the hash that selects targets; the same on all nodes of a cluster */
 	__u32 established_timeout;
 	__u32 udp_timeout;
 	__u32 syn_timeout;
 	__u32 closing_timeout;
-	/* The maximum number of this node's own flows. The table can also hold this many replicas of peers' flows. */
+	/* The maximum number of flows that this node forwards. The table has room for as many replicas from peers. */
 	__u32 max_flows;
 	/*
-	 * The number of flows at which the table counts as nearly full. Once the total reaches this number, no more UDP
-	 * or DSR (direct server return) flows are added. Once the other flows alone reach it, a client's RST expires
-	 * its flow early, although the RST may be forged.
+	 * The number of flows at which the table counts as nearly full. When all flows together reach this number, no
+	 * more UDP or DSR (direct server return) flows are added. When the TCP flows without DSR alone reach it, a flow
+	 * expires soon after its client's RST, even though the RST may be forged.
 	 */
 	__u32 high_watermark;
 	__u32 trace_until;   /* packets are traced until this time, see trace.h; 0: tracing is off */
-	__u32 replicates;    /* nonzero if this node replicates its flows to peers; FINs and RSTs are then reported as EVENT_CLOSE_FLAGS */
+	/* Nonzero if this node replicates its flows to peers. FINs and RSTs then cause an EVENT_CLOSE_FLAGS. */
+	__u32 replicates;
 	/*
-	 * A 128-bit bitmap that quickly rules out addresses. The XOR of an address's bytes selects one bit. A set bit
-	 * means that the address has never been a VIP or a NAT source address.
+	 * A 128-bit filter that quickly rules out addresses that are not ours. The XOR of an address's bytes selects
+	 * one bit. If that bit is set, the address has never been a VIP or a NAT source address.
 	 */
 	__u32 no_vips[4];
 	__u32 source_rate; /* with SETTINGS_LIMIT_SOURCES: a client's new connections per second */
@@ -152,23 +154,26 @@ struct settings {
 	__u32 port_share;  /* this node uses only the source ports for which port % port_shares == port_share */
 	__u32 port_shares;
 	/*
-	 * The index of a dummy interface that has IP forwarding enabled, or 0. bpf_fib_lookup() fails for an interface
-	 * with forwarding disabled, so output/next_hop.h repeats the lookup with the dummy interface.
+	 * The index of a dummy interface that has IP forwarding enabled, or 0. bpf_fib_lookup() fails if forwarding is
+	 * disabled on the ingress interface. In that case, output/next_hop.h repeats the lookup with the dummy
+	 * interface.
 	 */
 	__u32 route_interface;
 	__u32 proxy_options;   /* nonzero if the map "proxy_options" has elements */
 	__u32 tcp_retention; /* an idle flow is kept at least this long, while the table has spare capacity */
 	__u32 udp_retention;
-	__u64 local_macs[LOCAL_MAC_SLOTS]; /* caches one MAC per interface from the map "local_macs"; the array index is the interface index modulo 16 */
+	/* A cache of the map "local_macs", with one MAC per interface. It is indexed by interface index % 16. */
+	__u64 local_macs[LOCAL_MAC_SLOTS];
 	/*
-	 * A hint for the fast path. The data path sets bit (destination port % 64) when a :per-datagram listener
-	 * receives a datagram. A stale bit is harmless: it costs only a lookup of the listener.
+	 * A hint that tells the fast path which ports may belong to a :per-datagram listener. When such a listener
+	 * receives a datagram, the data path sets bit (destination port % 64). A stale bit is harmless: it costs only a
+	 * lookup of the listener.
 	 */
 	__u64 datagram_ports;
 	/*
-	 * A hint for the fast path. Each IPv4 listener hashes to one bit, see cross_family_bit(). The bit is set once
-	 * the listener has forwarded to an IPv6 target. A wrong bit costs only a few more comparisons in the flow
-	 * table.
+	 * A hint that tells the fast path which IPv4 listeners have IPv6 targets. Each listener hashes to one bit, see
+	 * cross_family_bit(). The bit is set once the listener has forwarded to an IPv6 target. A wrong bit is
+	 * harmless: it costs only a few more comparisons in the flow table.
 	 */
 	__u64 cross_family_listeners;
 };
@@ -181,8 +186,8 @@ WEIR_ASSERT_SIZE(struct settings, 312);
 struct waiting_line {
 	__u32 interface; /* the veth interface that fragments are sent to; 0: there is no queue */
 	/*
-	 * The number of queued packets. TCP segments count too: they wait here until the target has acknowledged the
-	 * PROXY header. User space resets the number when it creates the veth pair.
+	 * The number of queued packets. Besides IP fragments, this includes TCP segments that wait for the target to
+	 * acknowledge the PROXY header. User space resets the number when it creates the veth pair.
 	 */
 	__u32 fragments;
 	__u32 seen;	 /* when a fragment was last queued */
@@ -192,11 +197,12 @@ WEIR_ASSERT_SIZE(struct waiting_line, 12);
 enum event_type {
 	EVENT_OPENED = 1,
 	EVENT_CLOSED = 2,
-	EVENT_CLOSE_FLAGS = 3, /* a FIN or an RST was seen, or traffic after an RST has cleared the flag FLOW_RESET */
-	EVENT_PROBE_DUE = 4,   /* asks user space to send keepalive probes, see flow/probe.h; this event is written even without SETTINGS_EVENTS */
+	EVENT_CLOSE_FLAGS = 3, /* a FIN or RST was seen, or later traffic has cleared the flow's FLOW_RESET flag */
+	/* Asks user space to send keepalive probes, see flow/probe.h. Sent even without SETTINGS_EVENTS. */
+	EVENT_PROBE_DUE = 4,
 };
 
-/* Reports a change of a flow. The addresses are those that the client sees, and the target is given by its index. */
+/* An event that reports a change in a flow. It holds the client's address and the VIP, and the target's index. */
 struct event {
 	__u64 time; /* the time of the report, in nanoseconds of the monotonic clock */
 	__u64 packets[2];
@@ -231,7 +237,7 @@ WEIR_ASSERT_SIZE(struct event, 128);
 struct expiry {
 	struct bpf_timer timer;
 	__s64 flows; /* the number of this node's own flows; a flow counts from when it is established until freed */
-	/* The number of this node's flows that use UDP or direct server return, and so may have forged clients. */
+	/* The number of this node's UDP and direct server return flows. Their client addresses may be forged. */
 	__s64 datagrams;
 	__u64 expired;	 /* flows that were freed since the map was created */
 	__u64 slices;	 /* how often the timer has fired */
@@ -241,8 +247,8 @@ struct expiry {
 	__u32 cursor;	 /* the next bucket to scan */
 	__u32 jiffies;	 /* the time of the timer's last run; user space uses it as a clock, because it cannot read jiffies */
 	/*
-	 * The number of buckets in which the timer must still mark TCP flows for keepalive probes. The user-space
-	 * command ORDER_PROBE_ALL sets it to the number of buckets in the table.
+	 * The number of flow table buckets that the timer must still visit to mark their TCP flows for a keepalive
+	 * probe. The command ORDER_PROBE_ALL from user space sets this field to the total number of buckets.
 	 */
 	__s64 unmarked;
 };

@@ -53,7 +53,10 @@ static __always_inline bool record_fetch(struct flow_entry *entry, enum directio
 	return entry->id >= 0 && record_copy(entry, direction, states, refresh);
 }
 
-/* Finds a record as flow_find() does, copies it to the entry, and restarts a half-open flow's timeout. */
+/*
+ * Looks up a flow like flow_find(), and copies its record into the entry. If the flow is half open, also restarts its
+ * timeout.
+ */
 static __always_inline bool record_read(struct flow_entry *entry, enum direction direction, __u32 states)
 {
 	return record_fetch(entry, direction, states, true);
@@ -66,8 +69,9 @@ static __always_inline bool record_peek(struct flow_entry *entry, enum direction
 }
 
 /*
- * Like record_read(), but for a flow in FLOW_PER_DATAGRAM. The entry's key must include the target. Afterwards the
- * entry can no longer be used to look up other kinds of flows.
+ * Like record_read(), but for a flow of a :per-datagram listener. The target must be set in the entry, because these
+ * flows are hashed by target too. The call replaces the entry's hash, so the entry cannot be used afterwards to look up
+ * other kinds of flows.
  */
 static __always_inline bool record_read_per_datagram(struct flow_entry *entry, enum direction direction)
 {
@@ -85,7 +89,10 @@ static __always_inline void record_overwrite(struct flow_bucket *bucket, __u64 w
 	const __u32 first = offsetof(struct flow, seen);
 	struct flow *flow = &bucket->flows[way];
 
-	/* Another CPU may have seen the SYN-ACK since the entry was read. Do not set the state back to SYN_SENT. */
+	/*
+	 * Another CPU may have seen the SYN-ACK since the entry was copied from this record. In that case, do not
+	 * overwrite SYN_RECEIVED with the entry's stale SYN_SENT.
+	 */
 	if (entry->flow.state == FLOW_SYN_SENT && flow->state == FLOW_SYN_RECEIVED)
 		return;
 	flow->target = entry->flow.target;
@@ -115,8 +122,8 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 	target = bucket->flows[way].target;
 	owner = bucket->flows[way].owner;
 	/*
-	 * The second has_key() compares the target. So the entry is not written if another CPU has changed the flow's
-	 * target since the entry was read. When the record is being removed (FLOW_NONE), the target is not compared.
+	 * The second has_key() call compares the target, so the write is skipped if another CPU has changed the flow's
+	 * target since the entry was read. A removal (state FLOW_NONE) does not need the target to match.
 	 */
 	same = has_key(bucket, way, entry, DIRECTION_FORWARD, states) &&
 	       (entry->flow.state == FLOW_NONE || has_key(bucket, way, entry, DIRECTION_REPLY, states));
@@ -148,7 +155,7 @@ static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 		return true;
 	id = flow_search(entry, DIRECTION_FORWARD, states);
 	if (id < 0)
-		return false; /* leave entry->id unchanged, because track_close_after_race() needs it */
+		return false; /* keep entry->id: track_close_after_race() uses it to find the record */
 	entry->id = id;
 	return record_store(entry, states);
 }
@@ -168,8 +175,8 @@ static __always_inline bool record_remove(struct flow_entry *entry, __u32 states
 }
 
 /*
- * Frees a record, provided that its first 8 bytes still equal "word" and its timestamp still equals "seen". Returns the
- * record's flow.owner, or -1 if the record was not freed.
+ * Frees a record unless it has changed: its first 8 bytes must still equal "word", and its timestamp "seen". Returns
+ * the record's flow.owner (for a replica, the peer that forwards the flow), or -1 if the record was not freed.
  */
 static __always_inline int record_free(__u32 id, __u64 word, __u32 seen)
 {
@@ -222,8 +229,8 @@ static __always_inline void count_victim(struct victim victim)
 }
 
 /*
- * Stores the entry at the position "id", and evicts any flow that is there. Returns false if the bucket's insert count
- * no longer equals "inserts", because another CPU has changed the bucket.
+ * Stores the entry at the position "id", and evicts any flow that is there. "inserts" is the bucket's insert count as
+ * the caller read it earlier. Returns false if the count has changed, which means that another CPU has inserted a flow.
  */
 static __always_inline bool fill_vacancy(struct flow_bucket *bucket, struct flow_entry *entry, __u32 id, __u32 inserts,
 					 const struct settings *settings)
@@ -255,7 +262,7 @@ static __always_inline bool fill_vacancy(struct flow_bucket *bucket, struct flow
 	return true;
 }
 
-/* A non-inlined wrapper of fill_vacancy(). */
+/* Calls fill_vacancy() for the bucket of "id". Unlike fill_vacancy(), this function is not inlined. */
 __noinline bool record_put(struct flow_entry *entry, __u32 id, __u32 inserts)
 {
 	const struct settings *settings = settings_find();
@@ -277,7 +284,10 @@ __noinline bool record_insert_first(struct flow_entry *entry)
 
 	if (!bucket || !settings)
 		return false;
-	/* Read the insert count before the tags, so that a concurrent insertion is detected; see bucket_put(). */
+	/*
+	 * Read the bucket's insert count before its hash tags. If another CPU inserts a flow in between, fill_vacancy()
+	 * then sees a changed count and fails. See also bucket_put().
+	 */
 	inserts = READ_ONCE(bucket->inserts);
 	bucket = load_after(inserts, bucket);
 	if (bucket->overflowed || tagged_ways(bucket, entry->home.tag))
@@ -289,13 +299,13 @@ __noinline bool record_insert_first(struct flow_entry *entry)
 enum insert_result {
 	INSERT_DONE,
 	INSERT_EXISTS, /* the flow exists already, and its record was copied into the entry */
-	INSERT_REPLY_TAKEN, /* a half-open flow has the same client port and target, so replies would be ambiguous */
+	INSERT_REPLY_TAKEN, /* a half-open flow has the same client and target, so replies would match both flows */
 	INSERT_NO_ROOM,
 };
 
 /*
- * Finds a position for a new record. It is a global function, so that the verifier checks this loop once and not for
- * each try of record_insert().
+ * Finds a position for a new record. This is a global function, so that the verifier checks its loop only once, instead
+ * of once per retry in record_insert().
  */
 __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 {
@@ -311,9 +321,9 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 /*
  * Returns the flow states in which record_insert() must look for a duplicate of this flow.
  *
- * For UDP, that includes the confirmed states. Another CPU may have created and confirmed the same flow since this
- * CPU's first lookup, and a second record could get a different target or source port. For TCP, only half-open flows
- * count, because a SYN is allowed to open a second flow beside a confirmed flow.
+ * For TCP, these are only the half-open states, because a SYN may open a second flow beside a confirmed one. For UDP,
+ * the confirmed states are included, because another CPU may have created and confirmed the same flow since this CPU's
+ * first lookup. A duplicate record could get a different target or source port.
  */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {

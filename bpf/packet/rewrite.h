@@ -6,8 +6,8 @@
 #include "packet/checksum.h"
 
 /*
- * Sets the new address and port of a packet's source or destination. words is the address length in 32-bit words, and
- * must be a compile-time constant.
+ * Sets the new address and port of a packet's source or destination. The parameter "words" is the address length in
+ * 32-bit words, and must be a compile-time constant.
  */
 static __always_inline void end_rewrite_set(struct end_rewrite *end, int words, const __be32 *old_address,
 					    __be16 old_port, const __be32 *address, __be16 port)
@@ -103,7 +103,7 @@ static __always_inline bool rewrite_network(hook_context *context, __u8 family, 
 {
 	void *header;
 
-	if (family == FAMILY_V4) { /* each branch has its own bounds check, which the verifier can follow */
+	if (family == FAMILY_V4) { /* each branch needs its own bounds check to satisfy the verifier */
 		header = packet_at(context, offset, sizeof(struct iphdr));
 		if (header)
 			addresses_write(context, header, FAMILY_V4, source, destination, routed);
@@ -136,8 +136,9 @@ static __always_inline bool rewrite_macs(hook_context *context, const struct hop
 
 /*
  * Rewrites addresses, ports and checksums. If hop is not NULL, also writes the MACs and decrements the TTL, as a router
- * does. mode_delta is the checksum delta of the caller's own changes to the transport header, such as translated
- * sequence numbers. Returns false if the packet must be dropped. That never happens to a successfully parsed packet.
+ * does. If the caller has changed the transport header, for example its sequence numbers, mode_delta must be the
+ * checksum delta of those changes. Returns false if the packet must be dropped, which cannot happen if it was parsed
+ * successfully.
  */
 static __always_inline bool rewrite_packet(hook_context *context, const struct packet *packet,
 					   const struct rewrite *rewrite, const struct hop *hop, __u32 mode_delta)

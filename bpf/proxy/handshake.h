@@ -27,8 +27,8 @@
 #include "proxy/segment.h"
 
 /*
- * The maximum rate at which a flow's PROXY header is resent. The limit does not delay recovery from a loss, because a
- * client waits at least 200 ms before it retransmits.
+ * The maximum number of times per second that a flow's PROXY header is sent. This limit does not delay recovery from
+ * packet loss, because a client waits at least 200 ms before it retransmits anyway.
  */
 #define HEADERS_A_SECOND 10
 
@@ -167,8 +167,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		if (!is_spliced(&entry->flow))
 			return STEP_CONFIRM;
 		/*
-		 * A spliced (SNI-routed) flow is not marked as established yet. The SYN proxy does that once the target
-		 * has also acknowledged the buffered ClientHello.
+		 * A spliced flow (one that SNI routing has proxied) is not established yet. The SYN proxy marks it as
+		 * established once the target has also acknowledged the buffered ClientHello.
 		 */
 		entry->flow.answered |= ANSWERED_DELIVERED;
 		record_write(entry, IN_HANDSHAKE);
@@ -180,8 +180,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 		note_refusal(entry);
 	} else if (flags == (TCP_SYN | TCP_ACK) && !is_spliced(&entry->flow)) {
 		/*
-		 * A SYN-ACK shows that the target has no earlier connection with these addresses and ports. So end
-		 * earlier flows even if the SYN-ACK answers an older SYN than this flow's.
+		 * A SYN-ACK shows that the target no longer has an earlier connection with these addresses and ports.
+		 * That is true even if it answers an older SYN than this flow's, so always end the earlier flows.
 		 */
 		end_earlier_flows(scratch);
 		if (acknowledgment + scratch->rewrite.header_shift == first_sequence(&entry->flow))
@@ -193,8 +193,8 @@ __noinline enum step track_reply_before_header(hook_context *context, struct scr
 /*
  * Handles a packet while the target has not yet acknowledged the flow's PROXY header.
  *
- * A client's non-initial IP fragments are dropped, because an earlier flow may have forwarded the first fragment. The
- * target could then reassemble the packet and receive data before the header.
+ * A client's non-initial IP fragments are dropped. An earlier flow may already have forwarded the first fragment, so
+ * forwarding the rest would let the target reassemble the packet and receive data before the header.
  */
 static __always_inline enum step hook_track_header(hook_context *context, struct scratch *scratch, bool egress)
 {

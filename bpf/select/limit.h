@@ -28,10 +28,10 @@ enum limit_action {
  * Takes a token from a bucket, and returns false if the bucket is empty. *full_at is the time at which the bucket will
  * be full.
  *
- * Normally *full_at is at most "capacity" ahead of the clock. A larger gap means that the rate was reconfigured, and
- * resets the bucket to full. So the code must read *full_at first and the clock second. In the opposite order, another
- * CPU could empty the bucket between the two reads. The gap to the stale clock value could then exceed "capacity" and
- * cause a wrong reset.
+ * Normally *full_at is at most "capacity" ahead of the clock. If it is further ahead, the rate must have been
+ * reconfigured, and the bucket is reset to full. To avoid a false reset, read *full_at before the clock. If the clock
+ * were read first, another CPU could advance *full_at between the two reads, to more than "capacity" ahead of the stale
+ * clock value.
  */
 static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 capacity, enum limit_action action)
 {
@@ -79,7 +79,7 @@ static __always_inline bool limit_source(const struct flow_entry *entry, const s
 			return true;
 		full_at = bpf_map_lookup_elem(&source_limits, &key);
 	}
-	/* Allow the connection if no bucket could be stored, or if the LRU map has already evicted it. */
+	/* Allow the connection if the client's token bucket could not be stored, or was evicted again at once. */
 	return !full_at || limit_take(full_at, rate, cost, capacity, action);
 }
 
@@ -92,8 +92,8 @@ static __always_inline bool limit_target(__u32 target, const struct settings *se
 }
 
 /*
- * Whether a rate limit applies to this flow. "source" selects the client's limit if true, and the target's limit if
- * false. A limit that counts only completed handshakes does not apply to UDP.
+ * Whether a rate limit applies to this flow. If "source" is true, this refers to the per-client limit; otherwise to the
+ * per-target limit. A limit that counts only completed handshakes does not apply to UDP.
  */
 static __always_inline bool limit_applies(bool source, const struct flow_entry *entry, const struct settings *settings)
 {
@@ -102,8 +102,8 @@ static __always_inline bool limit_applies(bool source, const struct flow_entry *
 }
 
 /*
- * Whether a rate limit allows a new flow. "source" selects the client's limit if true, and the target's limit if false.
- * If the limit counts only completed handshakes, a SYN takes no token, and UDP is always allowed.
+ * Whether a rate limit allows a new flow. If "source" is true, checks the per-client limit; otherwise the per-target
+ * limit. If the limit counts only completed handshakes, a SYN takes no token, and UDP is always allowed.
  */
 static __always_inline bool limit_allows_new(bool source, const struct flow_entry *entry,
 					     const struct settings *settings)
@@ -157,8 +157,8 @@ __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool sour
 }
 
 /*
- * Whether the entry's target must refuse a flow that is being reassigned to it from another target. A target refuses if
- * it has reached its connection limit or its rate limit.
+ * Whether a flow must be refused when it is reassigned to a new target, entry->flow.target. It is refused if the new
+ * target has reached its connection limit or its rate limit.
  */
 __noinline bool limit_refuses_reselect(struct flow_entry *entry)
 {

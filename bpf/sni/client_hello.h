@@ -21,15 +21,15 @@
 #define NAME_MAX_BYTES 254 /* including a trailing dot */
 
 /*
- * The parser's functions return READ_ON (continue), READ_MORE or an enum hello_outcome. When they return HELLO_ROUTED,
- * it only means that a server name was found, not that a route matches the name.
+ * The parser's functions return READ_ON (continue), READ_MORE or an enum hello_outcome. In this file, HELLO_ROUTED only
+ * means that a server name was found. Whether a route matches the name is decided later.
  */
 #define READ_ON -1
 #define READ_MORE -2 /* the parser needs more bytes from the client */
 
 /*
  * The ClientHello field that the parser reads next. The fields listed before FIELD_NAME are read as integers. Do not
- * renumber this enum, because an upgrade copies the parser's state to the new data path.
+ * renumber this enum, because an upgrade copies these numbers from the old BPF maps into the new ones.
  */
 enum field {
 	FIELD_MESSAGE, /* the handshake message's type and length */
@@ -58,9 +58,9 @@ static __always_inline int read_proxy_header(struct hello_reader *reader, __u8 f
 }
 
 /*
- * Prepares the parser to skip "skip" bytes and then read a field of "bytes" bytes. A ClientHello that ends before that
- * field is normally malformed. The exception is a ClientHello that ends just before the list of extensions, or just
- * after an extension: it is valid, but has no server name.
+ * Prepares the parser to skip "skip" bytes and then read a field of "bytes" bytes. If the ClientHello ends before the
+ * field, it is malformed, with two exceptions: it may end just before the list of extensions, or just after an
+ * extension. In those two cases it is valid, but has no server name.
  */
 static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip, enum field field, __u32 bytes)
 {
@@ -77,8 +77,8 @@ static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip
 }
 
 /*
- * Limits the parser to a TLS vector of this length, and sets it up to read the vector's first field. Anything after the
- * vector is ignored.
+ * Enters a TLS vector (a length-prefixed list) of this length, and prepares to read the vector's first field. The
+ * parser ignores everything after the end of the vector.
  */
 static __always_inline int reader_enter(struct hello_reader *reader, __u32 length, enum field field, __u32 bytes)
 {
@@ -126,7 +126,7 @@ static __always_inline int read_record_header(struct hello_reader *reader, __u8 
 
 	if ((index == 0 && byte != RECORD_HANDSHAKE) || (index == 1 && byte != RECORD_MAJOR_VERSION))
 		return reader->at - reader->start <= RECORD_HEADER ? HELLO_NOT_TLS : HELLO_UNREADABLE;
-	reader->record = reader->record << 8 | byte; /* keeps the header's last two bytes, the record's length */
+	reader->record = reader->record << 8 | byte; /* shifts in each byte; the last two are the record length */
 	return index == RECORD_HEADER - 1 && (!reader->record || reader->record > RECORD_MAX_BYTES) ? HELLO_UNREADABLE :
 												      READ_ON;
 }
@@ -223,8 +223,8 @@ static __always_inline bool hello_has_begun(const struct hello *hello)
 }
 
 /*
- * Copies the server name, from this offset, into a lookup key. It can copy whole words, because the name is padded with
- * zeros.
+ * Copies the server name into a map key, skipping the name's first "from" bytes. The name is padded with zeros, so a
+ * fixed-size copy of whole words is safe.
  */
 static __always_inline void name_copy(struct sni_key *key, const struct hello *hello, __u8 from)
 {

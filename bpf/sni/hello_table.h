@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The table of connections that are waiting for a target. Each entry (a "hello") holds the bytes that the client has
- * sent. A client gets an entry only after a SYN cookie has verified its address. The table is set-associative, and a
- * full set evicts its oldest entry. Most connections need their entry for less than a millisecond, so attackers that
- * occupy entries on purpose mostly evict each other.
+ * The table of SNI-routed connections that are waiting for a target. Each entry (a "hello") buffers the bytes that the
+ * client has sent. A client gets an entry only after a SYN cookie has verified its address. The table is
+ * set-associative: a connection hashes to one set of entries, and a full set evicts its oldest entry. Most connections
+ * need their entry for less than a millisecond, so attackers who hold entries open mostly evict each other.
  *
  * A set and its entries are read and written under the set's lock. The lock is not a bpf_spin_lock, because BPF forbids
  * function calls while such a lock is held.
@@ -15,14 +15,14 @@
 #include "sni/segment.h"
 
 /*
- * The number of iterations in each of the two nested loops that spin on a set's lock. The loops take 0.1 ms in total,
- * which is ample because the lock is held for only a few microseconds.
+ * Two nested loops spin on the lock of a set (a bucket of this table), each for this many iterations. That takes 0.1 ms
+ * in total, which is ample because the lock is held for only a few microseconds.
  */
 #define LOCK_TRIES 256
 
 /* The stages of a connection that is routed by server name. bind.h lists the transitions. */
 enum stage {
-	/* The entry is free. It keeps its contents until it is reused, so that late duplicates are recognized. */
+	/* The entry is free. Its contents stay until it is reused, so that late duplicate segments are recognized. */
 	STAGE_DONE = 0,
 	STAGE_READING, /* waiting for the server name */
 	STAGE_CONNECTING, /* waiting for the target to answer the SYN */
@@ -67,8 +67,8 @@ static __always_inline void set_unlock(__u32 hash)
 }
 
 /*
- * Finds the connection with these addresses and ports. Returns its index within its set, or HELLO_WAYS if it is not in
- * the table.
+ * Finds the connection with these addresses and ports. Returns its index within its set (hash bucket), or HELLO_WAYS if
+ * it is not in the table.
  */
 __noinline int hello_find(struct flow_key *key, __u32 hash)
 {
@@ -107,8 +107,8 @@ __noinline int count_hello(__u32 proxy, __u32 outcome)
 }
 
 /*
- * Frees a connection's entry. If the connection is still waiting for the server name (STAGE_READING), also increments
- * the counter for "outcome". A connection in a later stage has already been counted.
+ * Frees a connection's entry. If the connection was still waiting for the server name (STAGE_READING), counts "outcome"
+ * as the result of reading its ClientHello. For a later stage, the result has already been counted.
  */
 __noinline int hello_end(struct hello *hello, __u32 outcome)
 {
@@ -123,7 +123,7 @@ __noinline int hello_end(struct hello *hello, __u32 outcome)
 	return 0;
 }
 
-/* Returns the index of the set's oldest free entry, or of its oldest entry if none is free. */
+/* Returns the index of the oldest free entry in a set (hash bucket), or of the oldest entry if none is free. */
 __noinline int oldest_way(struct hello_set *set)
 {
 	__u32 best = 0x7fffffff;
@@ -138,10 +138,10 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot that remembers the SYN cookie of a connection that was evicted from this table. An empty slot holds
- * 0. The cookie is stored only if this host has acknowledged bytes that the eviction discards. The client will not
- * retransmit those bytes and would wait forever. The stored cookie lets this host answer the client's next segment with
- * an RST instead.
+ * Returns the slot in which an evicted connection's SYN cookie is remembered; an empty slot holds 0. The cookie is
+ * stored only if the eviction discards bytes that this host has already acknowledged. The client would never retransmit
+ * those bytes, so its connection would hang. With the stored cookie, this host recognizes the client's next segment and
+ * answers it with an RST.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -157,9 +157,9 @@ static __always_inline bool was_evicted(__u32 hash, const struct segment *segmen
 }
 
 /*
- * Allocates and clears an entry for a connection, and returns the entry's index in its set. "way" is the result of
- * hello_find(). If hello_find() found an entry for the connection, that entry is reused. Otherwise oldest_way() chooses
- * the entry.
+ * Allocates and clears an entry for a connection, and returns the entry's index in its set (hash bucket). Pass the
+ * result of hello_find() as "way". If the connection already has an entry, that entry is reused. Otherwise oldest_way()
+ * chooses one.
  */
 __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 {
@@ -172,8 +172,8 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	/*
-	 * This connection may have been evicted earlier, and marked in eviction_note() to be reset. If its client
-	 * missed our ACK, the client is now resending all its data. No data is lost in that case, so clear the mark.
+	 * An earlier eviction may have marked this connection to be reset, see eviction_note(). But if the client
+	 * missed our ACK, it is now resending all its data. Nothing is lost then, so clear the mark.
 	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;
@@ -190,8 +190,8 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 }
 
 /*
- * Adds a range of received bytes, and merges it with all ranges that it touches. Returns false if there are too many
- * gaps.
+ * Records a range of received bytes, and merges it with the recorded ranges that it overlaps or adjoins. Returns false
+ * if there are too many gaps between the ranges.
  */
 __noinline bool span_add(struct hello *hello, __u32 from, __u32 to)
 {

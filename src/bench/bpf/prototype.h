@@ -28,7 +28,7 @@ struct nat_entry {
 	__u8 reply;
 	__u8 flags;
 	__u32 address_delta;
-	__u32 both_delta; /* the checksum difference of address and port */
+	__u32 both_delta; /* the combined checksum delta for rewriting the address and the port */
 	__u64 seen;
 	__u32 backend;
 	struct nat_way way;

@@ -19,10 +19,10 @@ int program_of(const char *name);
 /* Reads one element of an array map. Leaves *value unchanged if there is no such element. */
 void read_element(const char *map, __u32 index, void *value);
 
-/* Configures one listener on port 80, with one target per address family behind the same interface. */
+/* Configures one listener on port 80. It has one IPv4 and one IPv6 target, both reached through "interface". */
 void configure(int interface);
 
-/* Opens connections through each program, and returns how many of them were confirmed. */
+/* Opens connections through the XDP and TC programs. Returns how many became established in the flow table. */
 int send_packets(int interface);
 
 /* Sets all flow timeouts to 0, so that every flow expires. */

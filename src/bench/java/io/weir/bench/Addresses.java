@@ -40,7 +40,7 @@ record Addresses(int family, byte[] client, byte[] vip, byte[] target) {
                 .array();
     }
 
-    /** Returns the last 32 bits of the first client address. The addresses of all other flows count up from there. */
+    /** Returns the last 32 bits of the first flow's client address. Later flows count up from this value. */
     int clientWord() {
         return word(client, client.length - 4);
     }

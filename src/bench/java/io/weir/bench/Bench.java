@@ -9,7 +9,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Collectors;
 
-/** {@code ./weir bench [--long] [-v] [PART…] [OPTION…]}: measures, prints a table, writes JSON under target/bench. */
+/**
+ * The command {@code ./weir bench [--long] [-v] [PART…] [OPTION…]}. It runs the benchmarks, prints a table of the
+ * results, and saves them as JSON under target/bench.
+ */
 public final class Bench {
 
     /** The prefix of the names of all resources that the benchmarks create. */

@@ -4,10 +4,13 @@ package io.weir.bench;
 import java.util.List;
 import java.util.OptionalDouble;
 
-/** A benchmark of the control plane that can measure the built program of any checkout. {@link ControlPart} runs it. */
+/**
+ * A control plane benchmark. It can measure the Weir build of any source checkout, so that two versions can be
+ * compared. {@link ControlPart} runs it.
+ */
 interface ControlBenchmark {
 
-    /** The name of the only column in the rows that {@link #measure} returns. */
+    /** The column heading for Weir's results. The rows that {@link #measure} returns have no other column. */
     String WEIR = Checkout.OWN.name();
 
     /** See {@link Part#name}. */
@@ -21,32 +24,38 @@ interface ControlBenchmark {
         return List.of();
     }
 
-    /** The sizes to measure, in ascending order. */
+    /** Returns the workload sizes to measure, such as numbers of targets, in ascending order. */
     List<Integer> sizes(Effort effort);
 
-    /** Returns a size with its noun, such as "100 targets". */
+    /** Describes a workload size for the report, such as "100 targets". */
     String describe(int size);
 
-    /** How often {@link #measure} runs for each size if there is no other checkout. */
+    /**
+     * Returns how many times {@link #measure} runs for each workload size. This number is not used when
+     * {@code --against} compares two source trees.
+     */
     default int rounds(Effort effort) {
         return 1;
     }
 
-    /** Starts the checkout's program, measures it and stops it. Each call returns the same rows in the same order. */
+    /**
+     * Starts the Weir build of the given source checkout, measures it and stops it. Every call returns the same result
+     * rows in the same order.
+     */
     List<Row> measure(Checkout checkout, int size, Effort effort) throws Exception;
 
-    /** The earlier release that serves as the baseline for {@link #limit}. */
+    /** Returns the earlier Weir release whose results this benchmark is compared with; see {@link #limit}. */
     default Release release() {
         return Release.DCE33878;
     }
 
     /**
-     * Returns the largest acceptable ratio of this tree's result to the result of {@link #release}, for one row of the
-     * report. Returns an empty value if the row has no such goal.
+     * Returns the performance goal for one result row: the largest acceptable ratio of the current code's result to the
+     * result of the earlier {@link #release}. Returns an empty value if the row has no such goal.
      */
     OptionalDouble limit(String row, int size);
 
-    /** Returns the row's goals that do not depend on a release. */
+    /** Returns the performance goals for one result row, other than the comparison with an earlier release. */
     default List<Goal> goals(Row row, int size) {
         return List.of();
     }

@@ -9,16 +9,16 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Compares the cost of a UDP datagram under {@code :per-datagram} with the cost of a TCP SYN. For both, the data path
- * has to choose a target.
+ * Compares the cost of a UDP datagram on a {@code :per-datagram} listener with the cost of a TCP SYN. The two are
+ * comparable because the data path must choose a target for each.
  */
 final class PerDatagram implements Part {
 
     private static final int CONNECTIONS = 1 << 20;
 
     /**
-     * The number of packets per burst. The compared workloads alternate in many short bursts, so that noise affects
-     * them equally. The total is no larger than with a few long bursts, so the flow table gets no fuller.
+     * The number of packets per burst. The workloads being compared alternate in many short bursts, so that noise
+     * affects them equally. Bursts are kept this small so that the extra rounds do not fill the flow table any further.
      */
     private static final int PACKETS = 2_000;
 

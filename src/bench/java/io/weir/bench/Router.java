@@ -18,8 +18,8 @@ final class Router implements AutoCloseable {
     static final String BACKEND = "backend";
 
     /**
-     * The *_SIDE constants name the load balancer's interfaces. The *_END constants name their veth peers on the client
-     * and the backend.
+     * The load balancer's interface towards the client. The names of the load balancer's interfaces end in _SIDE. The
+     * names of their veth peers, on the client and the backend, end in _END.
      */
     static final String CLIENT_SIDE = "client0";
 

@@ -23,17 +23,17 @@ public final class ConfigCodec {
     private static final Pattern MAP = Pattern.compile("\\{(:(?:[^{}]|\\{…})*)}");
     private static final Pattern FORM = Pattern.compile("\"[^\"]*\"|\\[[^\\]]*]|\\S+");
 
-    /** Matches an EDN keyword or a quoted string. Strings may hold user input, so keywords in them are left alone. */
+    /** Matches an EDN keyword or a quoted string. Strings are matched only so that keywords inside them are skipped. */
     private static final Pattern KEYWORD = Pattern.compile("\"[^\"]*\"|(?<![\\w:]):([a-z][a-z0-9-]*)");
 
     private ConfigCodec() {}
 
-    /** The whole configuration, without secrets. */
+    /** Converts the whole configuration to nested maps, leaving out secrets. */
     public static Map<String, Object> tree(Desired desired) {
         return HiddenSecrets.hide(ConfigTree.of(desired));
     }
 
-    /** Like {@link #tree}, but also hides the arguments of {@code :commands}, for callers with the read-only key. */
+    /** Like {@link #tree}, but also hides the arguments of external commands, for read-only API clients. */
     public static Map<String, Object> readOnlyTree(Desired desired) {
         Settings settings = desired.settings();
         return tree(
@@ -45,7 +45,6 @@ public final class ConfigCodec {
         return checked(() -> ConfigParts.sniHostname(text));
     }
 
-    /** Runs the work, and converts any configuration errors that it throws into an {@link HttpError}. */
     public static <T> T checked(Supplier<T> work) {
         try {
             return work.get();

@@ -95,7 +95,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(exchange::lasting);
     }
 
-    /** The targets whose health checks have different results here and on a peer. */
+    /** Returns one problem for each target on whose health this node and a peer disagree. */
     public List<Outage> disagreements() {
         return locked(exchange::disagreements).stream()
                 .map(found -> new Outage(
@@ -218,18 +218,18 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     /**
      * Sends an operator's decision about a target to all nodes, where it overrides the current state.
      *
-     * @return false if this kind of state is not shared, or if the store has no space for an unconfigured target
+     * @return false if this kind of state is not shared, or if the target is not configured here and the store is full
      */
     public boolean broadcast(Decision decision) {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** Sets the test for whether this node holds replicated flows of a peer that no node has taken over yet. */
+    /** Sets a predicate that is true for a peer if this node has replicas of its flows that nobody has taken over. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }
 
-    /** Sets the health checks of all configured targets. Peers may run some of them. */
+    /** Sets the health checks of all configured targets, so that they can be divided among the nodes. */
     public void checks(Map<ProxyTarget, HealthCheck> all) {
         runLocked(() -> exchange.checks(all, readClock()));
     }
@@ -249,12 +249,12 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(exchange::isReady);
     }
 
-    /** Returns the peers not yet synchronized since they joined, or since the last {@link #exchangeWithAll} call. */
+    /** Returns the peers that still need a state sync, because they are new or {@link #exchangeWithAll} was called. */
     public Set<NodeId> unsynchronizedPeers() {
         return locked(exchange::unsynchronizedPeers);
     }
 
-    /** Returns all shared target state, including that of targets that only other nodes have configured. */
+    /** Returns all target state that the cluster shares, even for targets that are configured only on other nodes. */
     public Map<FactKey, SharedFact> facts() {
         return locked(exchange::facts);
     }

@@ -113,12 +113,12 @@ final class Swim implements AutoCloseable {
         }
     }
 
-    /** Returns this host's name between commas, or "" if unknown. UnknownHostException does not provide the name. */
+    /** Returns ", HOSTNAME," for an error message, or "" if unknown. UnknownHostException does not provide the name. */
     private static String ownName() {
         return NodeNames.ofThisHost().map(name -> ", " + name + ",").orElse("");
     }
 
-    /** Contacts the seeds, and waits up to a second for their answers. */
+    /** Contacts the seed nodes, and waits up to a second for their answers. */
     void start() {
         cluster.startAwait();
     }

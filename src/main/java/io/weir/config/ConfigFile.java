@@ -96,7 +96,7 @@ public final class ConfigFile {
         return text(file, MAX_BYTES);
     }
 
-    /** Reads a saved configuration revision, with twice the usual size limit, as it embeds :allow and :deny files. */
+    /** Reads a saved configuration revision. It embeds the :allow and :deny files, so its size limit is doubled. */
     public static String revisionText(Path file) {
         return text(file, 2 * MAX_BYTES);
     }
@@ -134,7 +134,7 @@ public final class ConfigFile {
         Edn document = document(text, fileName, Heap.MAX_VALUES);
         try {
             return read(document, fileName);
-        } catch (ConfigException invalid) { // the text may be JSON: {"a":null}, for example, also parses as EDN
+        } catch (ConfigException invalid) { // JSON such as {"a":null} is also valid EDN, so look for a syntax hint
             throw SyntaxHints.otherFormat(text)
                     .or(() -> Lines.openString(document).map(line -> new ConfigFinding("", line, SyntaxHints.QUOTE)))
                     .map(error -> ConfigException.of(fileName, List.of(error)))

@@ -62,7 +62,7 @@ public final class PinnedDataplane implements AutoCloseable {
     }
 
     /**
-     * Reads the configuration from the maps. Omits the hooks if they are attached in another network namespace.
+     * Reads the configuration from the maps. Interface attachments in another network namespace are left out.
      *
      * @throws DataplaneException if the maps cannot be read
      */

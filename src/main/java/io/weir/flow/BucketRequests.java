@@ -3,7 +3,7 @@ package io.weir.flow;
 import java.time.Duration;
 import java.util.BitSet;
 
-/** Tracks which hash buckets of a peer's flows must be requested again. The retry delay depends on the reason. */
+/** Tracks which hash buckets of a peer's flows this node must request again, and when each retry is due. */
 final class BucketRequests {
 
     /** The hash buckets in which this node's copy of the peer's flows is wrong or incomplete. */
@@ -12,16 +12,16 @@ final class BucketRequests {
     /** The hash buckets that contain a flow whose target is not configured on this node. */
     private final BitSet unknown = new BitSet();
 
-    /** The hash buckets with a flow that did not fit into the replica table. They are retried once it has space. */
+    /** The hash buckets with a peer's flow that did not fit into the table. They are retried when there is room. */
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The hash buckets with flows that both this node and the peer forward. A node gives up such a flow once its own
-     * copy has been idle for 2 s, so the retry waits slightly longer than 2 s.
+     * The hash buckets with flows that both this node and the peer forward. The retry waits a little over 2 s, because
+     * a node gives up its copy of a doubly forwarded flow after 2 s without packets.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
-    /** This node's hash buckets for the flows in {@link #contested}. They differ, as each node has its own hash key. */
+    /** The local buckets of the {@link #contested} flows. Bucket numbers differ, as each node has its own hash key. */
     private BitSet contestedHere = new BitSet();
 
     /**
@@ -85,13 +85,13 @@ final class BucketRequests {
         refused.add(fingerprint, now);
     }
 
-    /** Records a flow that both this node and the peer forward. {@code ownBucket} is its hash bucket on this node. */
+    /** Records that this node and the peer both forward a flow. {@code ownBucket} is the flow's local hash bucket. */
     void contested(long fingerprint, int ownBucket, long now) {
         contested.add(fingerprint, now);
         contestedHere.set(ownBucket);
     }
 
-    /** Whether any of the peer's flows is missing on this node, or has a target that is not configured here. */
+    /** Whether any of the peer's flows could not be stored here, including flows with a target unknown to this node. */
     boolean lacksFlows() {
         return !wanted.isEmpty() || !unknown.isEmpty() || !refused.buckets.isEmpty();
     }
@@ -109,7 +109,7 @@ final class BucketRequests {
         contested.granted(buckets);
     }
 
-    /** Returns the hash buckets to request now. {@code room} says whether the replica table has free space. */
+    /** Returns the hash buckets to request now. {@code room} is true if there is space for more of the peer's flows. */
     BitSet due(long now, boolean room) {
         BitSet due = (BitSet) wanted.clone();
         if (room && refused.isDue(now)) {
@@ -121,7 +121,7 @@ final class BucketRequests {
         return due;
     }
 
-    /** If a retry is due, returns and forgets the local hash buckets with flows that the peer also forwards. */
+    /** Returns and clears the local hash buckets of flows that the peer also forwards; empty until the retry is due. */
     BitSet settle(long now) {
         BitSet buckets = new BitSet();
         if (contested.isDue(now)) {

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One scan of this node's flow table. The scan sends flows to every peer that was waiting for flows when it began. The
- * slowest peer sets the pace, but a peer that accepts nothing for five seconds is dropped from the scan. Each scan also
- * corrects the {@link OwnFlowIndex}.
+ * One scan of this node's flow table. It sends the flows to every peer that had requested them before the scan began.
+ * The slowest peer sets the pace, but a peer that accepts nothing for five seconds is dropped from the scan. Each scan
+ * also corrects the {@link OwnFlowIndex}.
  */
 final class TableSync implements AutoCloseable {
 

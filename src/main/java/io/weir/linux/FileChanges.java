@@ -71,7 +71,7 @@ public final class FileChanges implements AutoCloseable {
      * Replaces the set of watched directories. A missing directory is skipped, so the caller must also watch its
      * parent. Call this only from the thread that calls {@link #await}.
      *
-     * @param written a file to watch for writes; no changes are reported while a process is writing to it
+     * @param written a file to watch for writes. {@link #await} does not return while this file is being written
      */
     public void watch(Set<Path> wanted, Path written) {
         Map<Integer, Path> watched = new HashMap<>();

@@ -12,8 +12,8 @@ import java.lang.foreign.SymbolLookup;
 import java.util.Optional;
 
 /**
- * AES-256-GCM with a 12-byte nonce and a 16-byte tag, using OpenSSL's libcrypto. Java's own AES is too slow without the
- * C2 JIT compiler: it then does not use the CPU's AES instructions, and encrypts just 20 MB/s. Thread-safe.
+ * AES-256-GCM with a 12-byte nonce and a 16-byte tag, using OpenSSL's libcrypto. Thread-safe. Java's own AES uses the
+ * CPU's AES instructions only with the C2 JIT compiler, and encrypts just 20 MB/s without them.
  */
 @SuppressWarnings("restricted") // this package exists for native access
 public final class NativeGcm {

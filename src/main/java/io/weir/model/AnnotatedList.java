@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.RandomAccess;
 
 /**
- * An immutable list that carries extra values, called notes. Records of the public API store new fields as notes.
+ * An immutable list that carries extra values, called notes. Records of the public API use notes to add fields.
  *
  * <p>Adding a component to a released record would break record patterns in users' programs. Java records cannot have
  * other instance fields. So a field that is added later (a "hidden field") is stored as a note of one of the record's
@@ -31,7 +31,7 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /** The extra values (notes) that this list carries. Each note is stored with its default value as the key. */
+    /** The extra values (notes) that this list carries. The map key of a note is that note's default value. */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -40,8 +40,8 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * Returns a list of the elements with {@code note} attached. {@code none} is the note's default value, and also the
-     * key under which the note is stored. A note with the same key is replaced, and other notes are kept.
+     * Returns a list of the elements that carries {@code note} as an extra value. {@code none} is the note's default
+     * value, and also serves as its key. An existing note with the same key is replaced, and other notes are kept.
      */
     public static <T, N> List<T> of(List<T> elements, N note, N none) {
         List<T> plain = elements instanceof AnnotatedList<T> other ? other.elements : List.copyOf(elements);
@@ -51,7 +51,7 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
         return notes.isEmpty() ? plain : new AnnotatedList<>(plain, Map.copyOf(notes));
     }
 
-    /** Returns a list of {@code elements} that has all notes of {@code source}. */
+    /** Returns a list of {@code elements} that also carries the extra values (notes) attached to {@code source}. */
     static <T> List<T> withNotesOf(List<T> source, List<T> elements) {
         return source instanceof AnnotatedList<T> old
                 ? new AnnotatedList<>(List.copyOf(elements), old.notes)

@@ -69,7 +69,7 @@ public record HealthCheck(
         expectedCodes = AnnotatedList.copyOf(expectedCodes);
     }
 
-    /** Returns what the check sends and expects. */
+    /** Returns the data that the health check sends, and the response that it expects. */
     public CheckOptions options() {
         return AnnotatedList.note(expectedCodes, CheckOptions.NONE);
     }
@@ -103,7 +103,6 @@ public record HealthCheck(
                 type, path, interval, timeout, healthyThreshold, unhealthyThreshold, codes, host, port, verifyTls);
     }
 
-    /** Whether this kind of check connects to a port. */
     public boolean needsPort() {
         return switch (type) {
             case TCP, HTTP, HTTPS, TLS, UDP, DNS, MYSQL, POSTGRES, REDIS, SMTP -> true;
@@ -113,7 +112,7 @@ public record HealthCheck(
 
     /**
      * Returns a text that identifies this check and is the same in every process. Default {@link CheckOptions} are left
-     * out, so that the text is the same as in older Weir versions, which had no check options.
+     * out, so that older Weir versions, which have no check options, compute the same text.
      */
     public String identity() {
         return withCodes(expectedCodes.stream().sorted().toList()).values().stream()

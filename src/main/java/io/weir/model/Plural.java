@@ -1,6 +1,5 @@
 package io.weir.model;
 
-/** Formats counts for messages, such as "1 flow" and "2 flows". */
 public final class Plural {
 
     private Plural() {}
@@ -9,7 +8,7 @@ public final class Plural {
         return of(number, one, one + "s");
     }
 
-    /** Formats a count with its singular or plural, which can include a verb: {@code "flows were"}. */
+    /** Formats a count with the singular or plural text. The text may include a verb, as in {@code "2 flows were"}. */
     public static String of(long number, String one, String several) {
         return number + " " + (number == 1 ? one : several);
     }

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 /** Computes the share of new connections for each target of a group, with the reason. */
 public final class Weights {
 
-    /** Fractional weights are scaled to this sum. It is precise enough for any Maglev table, and fits in an int. */
+    /** Fractional weights are scaled to add up to this value, which is precise enough for Maglev and fits in an int. */
     private static final double FINEST = 1 << 30;
 
     private Weights() {}
@@ -82,8 +82,8 @@ public final class Weights {
         }
 
         /**
-         * The target's circuit breaker is half-open. The target gets the fraction {@code share} of its weight. The
-         * share is 0 while trial connections are in progress.
+         * The target's circuit breaker is half-open, so the target gets only the fraction {@code share} of its weight.
+         * The share is 0 while trial connections are in progress.
          */
         record HalfOpen(double share) implements Reason {
             @Override

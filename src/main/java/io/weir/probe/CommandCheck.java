@@ -21,7 +21,7 @@ record CommandCheck(Map<String, List<String>> commands, ProcessReaper reaper) im
         try {
             Program.Outcome outcome =
                     Program.run(words, environment, probe.check().timeout(), reaper);
-            if (reaper.isClosed()) { // the node is stopping, and may have killed the program
+            if (reaper.isClosed()) { // the node is shutting down, and may itself have killed the check program
                 return CANCELLED;
             }
             CheckError error = outcome.exitCode().isPresent() ? CheckError.UNEXPECTED_STATUS : CheckError.TIMEOUT;

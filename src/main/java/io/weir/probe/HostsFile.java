@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  */
 final class HostsFile {
 
-    /** A file modified this recently is not cached, because it could change again within the same timestamp. */
+    /** A file modified within this time is not cached, because a second change could leave its timestamp the same. */
     private static final Duration UNSETTLED = Duration.ofSeconds(2);
 
     private final Path file;
@@ -36,7 +36,7 @@ final class HostsFile {
         this.file = file;
     }
 
-    /** Identifies one version of the file. {@code key} holds the device and inode, which change on replacement. */
+    /** Identifies one version of the file. {@code key} (device and inode) changes when the file is replaced. */
     record Version(Instant modified, long bytes, String key) {}
 
     /** Returns the addresses of a name; empty if the hosts file does not list the name. */

@@ -4,9 +4,9 @@ import java.util.Locale;
 
 /**
  * The result of reading a connection's TLS ClientHello for SNI routing. The order matches {@code enum hello_outcome} in
- * the BPF code. After the results {@link #UNKNOWN_NAME} through {@link #INCOMPLETE}, a source route or the default
- * target gets the connection. With {@code :when-no-name :reject}, the results {@link #UNREADABLE} through
- * {@link #INCOMPLETE} reset the connection instead.
+ * the BPF code. For the constants from {@link #UNKNOWN_NAME} to {@link #INCOMPLETE}, the connection goes to a source
+ * route or the default target. If {@code :when-no-name :reject} is set, it is reset instead for the constants from
+ * {@link #UNREADABLE} to {@link #INCOMPLETE}.
  */
 public enum HelloOutcome {
     /** An SNI route matches the server name. */
@@ -15,7 +15,7 @@ public enum HelloOutcome {
     UNKNOWN_NAME,
     /** The ClientHello has no server name. */
     NO_NAME,
-    /** The ClientHello has inconsistent lengths, or its server name is too far from the start. */
+    /** The ClientHello has inconsistent lengths, or its server name lies beyond the bytes that can be buffered. */
     UNREADABLE,
     /** The client's first bytes are not TLS. */
     NOT_TLS,
@@ -25,7 +25,7 @@ public enum HelloOutcome {
     INCOMPLETE,
     /** The client abandoned the connection before a target was chosen. */
     ABANDONED,
-    /** The connection was evicted by a newer one before a target was chosen. */
+    /** A newer connection evicted this one from the ClientHello table before a target was chosen. */
     EVICTED;
 
     public String text() {

@@ -32,7 +32,7 @@ class HiddenSecretsTest {
     }
 
     @Test
-    void secrets_are_hidden_and_survive_a_round_trip() {
+    void the_admin_api_hides_secrets_and_keeps_them_when_the_redacted_configuration_is_sent_back() {
         Map<String, Object> shown = ConfigCodec.tree(RUNNING);
         assertThat(shown.toString()).contains("admin-api").doesNotContain("s3cret");
         Map<String, Object> json = asInJson(shown);

@@ -30,7 +30,7 @@ class AliasesTest {
     }
 
     @Test
-    void a_vip_on_this_node_resolves_to_this_node() {
+    void a_vip_that_this_node_answered_on_resolves_to_this_nodes_own_address() {
         aliases.answered(VIP, SELF, 0);
         assertThat(aliases.resolve(VIP, 1)).isEqualTo(SELF);
         assertThat(aliases.leadsToMember(VIP, 1)).isTrue();

@@ -35,7 +35,7 @@ class IsolationAlarmTest {
     }
 
     @Test
-    void no_alarm_is_raised_if_a_peer_is_found_in_time() {
+    void the_isolation_alarm_is_not_raised_if_a_peer_is_found_before_the_delay_ends() {
         assertThat(alarm.update(true, START + 50)).isEqualTo(Change.NONE);
         assertThat(alarm.update(false, START + 500)).isEqualTo(Change.NONE);
     }

@@ -43,7 +43,7 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void restart_replaces_the_programs_of_attached_hooks() throws Exception {
+    void a_restart_replaces_the_xdp_program_on_an_attached_interface() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             try (KernelDataplane first = open(settings)) {
@@ -87,7 +87,7 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void the_veth_pair_for_delaying_fragments_is_reused_or_recreated_until_detach_removes_it() throws Exception {
+    void the_fragment_queue_veth_survives_restarts_is_recreated_if_deleted_and_is_removed_by_detach() throws Exception {
         String links = "ip -br link | grep -o 'weir-[0-9a-f]*-[01]@' | sort";
         String made = inside(() -> {
             open(settings).close();
@@ -116,7 +116,7 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
     }
 
     @Test
-    void route_localnet_is_enabled_only_while_attached_with_a_loopback_target() throws Exception {
+    void route_localnet_is_enabled_only_while_the_data_path_is_attached_and_has_a_loopback_target() throws Exception {
         inside(() -> {
             String localnet = "cat /proc/sys/net/ipv4/conf/front/route_localnet";
             try (KernelDataplane dataplane = open(settings)) {

@@ -104,7 +104,10 @@ public final class Keepalived implements AutoCloseable {
         daemon.get().await(line -> line.contains("Startup complete"));
     }
 
-    /** Removes what a killed keepalived leaves behind: its addresses, and PID files whose IDs may have been reused. */
+    /**
+     * Cleans up after a killed keepalived. Removes its VIPs and gateway addresses, and deletes its PID files, because
+     * the PIDs may now belong to other processes.
+     */
     private void clean() {
         for (String address : List.of(
                 Rack.VIP + "/32 dev eth0",
@@ -122,19 +125,21 @@ public final class Keepalived implements AutoCloseable {
         }
     }
 
-    /** The running processes, children first, because a parent would respawn a killed child. */
+    /**
+     * Returns the PIDs of keepalived's processes. Children come first, because a parent would respawn a killed child.
+     */
     public List<Long> processes() {
         return daemon.filter(BackgroundProcess::isAlive)
                 .map(BackgroundProcess::processes)
                 .orElse(List.of());
     }
 
-    /** Waits until keepalived has logged a text since its last start. */
+    /** Waits until keepalived's log since its last start contains the given text. */
     public void await(String words) {
         daemon.orElseThrow().await(line -> line.contains(words));
     }
 
-    /** The log since the last start. */
+    /** Returns the lines that keepalived has logged since its last start. */
     List<String> said() {
         return daemon.map(BackgroundProcess::said).orElse(List.of());
     }

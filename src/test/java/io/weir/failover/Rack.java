@@ -23,7 +23,7 @@ public final class Rack implements AutoCloseable {
     public static final String VIP = "192.0.2.10";
     public static final String VIP6 = "2001:db8::10";
 
-    /** The backends' gateway. */
+    /** The IP address of the backends' default gateway. */
     public static final String GATEWAY = "10.0.0.254";
 
     public static final String GATEWAY6 = "2001:db8:1::fe";
@@ -32,7 +32,7 @@ public final class Rack implements AutoCloseable {
 
     private static final String SWITCH = "switch";
 
-    /** The queue length in frames. */
+    /** The length of each veth interface's transmit queue, in frames. */
     private static final int QUEUED = 8192;
 
     /** The number of client addresses in each family. */
@@ -42,7 +42,7 @@ public final class Rack implements AutoCloseable {
     private final String prefix;
     private final List<Place> places;
 
-    /** A host for a load balancer. */
+    /** One of the hosts that run a load balancer, with its name and the last byte of its IPv4 address. */
     public enum Place {
         ONE("lb-1", 251),
         TWO("lb-2", 252),
@@ -161,7 +161,7 @@ public final class Rack implements AutoCloseable {
 
     /**
      * Removes the VIP from all hosts, and spreads the traffic over the given hosts by ECMP. The client and the backend
-     * each hash addresses and ports on their own, as two separate routers would.
+     * compute their ECMP hashes independently, as two separate routers would.
      */
     public void spread(Place... over) {
         for (String role : List.of(CLIENT, BACKEND)) {
@@ -185,9 +185,9 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * Adds a router between the client and the VIPs. It is 192.0.2.1 on the client network and the gateway on the
-     * backend network. Also moves the second backend address to a host of its own. A packet that is sent to the wrong
-     * backend then reaches a host that does not know the connection, so the test notices the error.
+     * Adds a router between the client and the VIPs. The router is 192.0.2.1 on the client network, and the default
+     * gateway on the backend network. Also moves the second backend address to a separate host. That way, a packet sent
+     * to the wrong backend reaches a host that does not know the connection, and the test notices the error.
      */
     void route() {
         host(ROUTER, 1);
@@ -199,7 +199,8 @@ public final class Rack implements AutoCloseable {
                         + " sysctl -qw net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.eth1.rp_filter=0;"
                         + " ip addr add 192.0.2.1/24 dev eth0; ip addr add 2001:db8::1/64 dev eth0;"
                         + " ip addr add " + GATEWAY + "/24 dev eth1; ip addr add " + GATEWAY6 + "/64 dev eth1");
-        // Ignore ICMP redirects. The client shares a switch with the nodes, and would otherwise bypass the router.
+        // Make the client ignore ICMP redirects. It is on the same switch as the nodes, so a redirect would make it
+        // bypass the router.
         in(
                 CLIENT,
                 "sysctl -qw net.ipv4.conf.all.accept_redirects=0 net.ipv4.conf.eth0.accept_redirects=0 net.ipv6.conf.eth0.accept_redirects=0;"
@@ -220,8 +221,8 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * Cuts both cables of a host at the same time. The ports are in one link group, so the kernel takes both down under
-     * one lock before it notifies any process.
+     * Disconnects both interfaces of a host at the same time. Their switch ports are in one link group, so the kernel
+     * takes both down before it notifies any process.
      */
     public Instant cut(Place place) {
         return Timed.now(namespaces.path(SWITCH), "ip link set group " + place.number + " down");
@@ -238,7 +239,7 @@ public final class Rack implements AutoCloseable {
         namespaces.remove(place.role());
     }
 
-    /** Pairs each client address with the VIP of its family, alternating between the families. */
+    /** Returns a (client address, VIP) pair for each client address, alternating between IPv4 and IPv6. */
     static List<Way> ways() {
         List<Way> ways = new ArrayList<>();
         for (int i = 0; i < SOURCES; i++) {

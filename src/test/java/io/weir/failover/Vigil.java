@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  */
 public final class Vigil implements AutoCloseable {
 
-    /** A gap between adverts is logged if it exceeds this time, which is two advert intervals. */
+    /** A gap between two VRRP advertisements is logged if it is longer than this time (two intervals). */
     private static final Duration LATE_ADVERT = Duration.ofMillis(100);
 
     private static final Duration BEFORE = Duration.ofSeconds(2);
@@ -84,7 +84,7 @@ public final class Vigil implements AutoCloseable {
         }
     }
 
-    /** Starts a program and waits for its first line. */
+    /** Starts a program and waits for its first line of output. Passes each later line to {@code taker}. */
     private void listen(List<String> words, Consumer<String> taker) {
         try {
             Process process =
@@ -153,12 +153,12 @@ public final class Vigil implements AutoCloseable {
         }
     }
 
-    /** The cause of the VIP move at the given time, according to keepalived's log. */
+    /** Returns why the VIP moved to another host at the given time, according to keepalived's log. */
     public MoveCause cause(Instant time) {
         return MoveCause.of(around(time).toList());
     }
 
-    /** All observations around the given time, one per line. */
+    /** Returns the log lines and timing observations from around the given time. */
     public Collection<String> story(Instant time) {
         return around(time).toList();
     }
@@ -167,12 +167,12 @@ public final class Vigil implements AutoCloseable {
         return journal.around(time, BEFORE, AFTER).stream().map(Note::toString);
     }
 
-    /** The longest gap between two adverts that a node sent. */
+    /** Returns the longest time between two consecutive VRRP advertisements that any node sent. */
     public double sentMillis() {
         return millis(gaps.stream().map(AdvertGaps::sent));
     }
 
-    /** The longest gap between two adverts that a node received. */
+    /** Returns the longest time between two consecutive VRRP advertisements that any node received. */
     public double heardMillis() {
         return millis(gaps.stream().map(AdvertGaps::heard));
     }

@@ -64,7 +64,7 @@ public final class WeirBalancer implements Balancer {
         return new WeirBalancer(rack, place, files, WeirBalancer::fullNat);
     }
 
-    /** Like {@link #inFullNat}, but routes every connection by SNI to a second port of the backends. */
+    /** Creates a full-NAT balancer that uses SNI routes to send every connection to a second port of the backends. */
     public static WeirBalancer byName(Rack rack, Place place, Path files) {
         return new WeirBalancer(rack, place, files, WeirBalancer::sniRoutes);
     }
@@ -84,7 +84,7 @@ public final class WeirBalancer implements Balancer {
         return targets.replaceFirst("$3$2$1");
     }
 
-    /** Reloads a running balancer with the mode and the routes of {@link #byName}. */
+    /** Reloads a running balancer with the configuration of {@link #byName}: full NAT with SNI routes. */
     public void reloadByName() {
         try {
             Files.writeString(file, sniRoutes(Files.readString(file)));
@@ -212,9 +212,9 @@ public final class WeirBalancer implements Balancer {
     }
 
     /**
-     * Removes the BPF pins and the files in /run. This is needed because closing sockets keep a deleted namespace alive
-     * for minutes. The pinned BPF links would stay attached to its loopback interface, and Weir would then refuse to
-     * start in the new namespace.
+     * Removes the BPF pins and the files in /run, as a power loss would. Deleting the network namespace is not enough,
+     * because sockets that are still closing keep it alive for minutes. The pinned BPF links would stay attached to the
+     * old namespace's loopback interface, and Weir would refuse to start in the new namespace.
      */
     @Override
     public void loseKernelState() {
@@ -242,11 +242,12 @@ public final class WeirBalancer implements Balancer {
                 DirectCommands.run(namespace, pins, node -> node.detach(true));
             }
         } catch (CommandFailure failed) {
-            System.err.println(place.role() + ": " + failed); // continue, so that the other hosts are cleaned up
+            // Continue, so that the other hosts are cleaned up too.
+            System.err.println(place.role() + ": " + failed);
         }
     }
 
-    /** Stops the process. The data path continues. */
+    /** Stops the Weir process. The BPF data path stays attached and keeps forwarding. */
     public void end() {
         daemon.ifPresent(BackgroundProcess::close);
     }

@@ -13,20 +13,20 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A two-arm {@link Site} with a running node. The node has the admin API enabled. Its only proxy is named {@code web}
- * and gives all servers the same weight.
+ * A test network ({@link Site}) with separate client and server subnets, and a running node. The node has the admin API
+ * enabled. Its only proxy is named {@code web} and gives all servers the same weight.
  */
 final class ControlSite implements AutoCloseable {
 
     private static final int TIMEOUT_MS = 300;
 
-    /** The placeholder for a server name if no server answered the connection. */
+    /** Used in place of a server's name when no server answered the connection. */
     static final String NOBODY = "nobody";
 
     private final Site site;
     private final Weir weir;
 
-    /** The amount added to the {@link Site}'s default ports to get the ports of this listener and its servers. */
+    /** The offset of the listener's and the servers' ports from the default ports of {@link Site}. */
     private final int portOffset;
 
     private final List<Backend> servers = new ArrayList<>();
@@ -63,7 +63,7 @@ final class ControlSite implements AutoCloseable {
         node.await(line -> line.contains(" ready: "));
     }
 
-    /** The process that {@link #run} started last. */
+    /** Returns the Weir process that {@link #run} started most recently. */
     Program node() {
         return node;
     }
@@ -88,7 +88,7 @@ final class ControlSite implements AutoCloseable {
         return next;
     }
 
-    /** Returns a server of this object's proxy. Servers are numbered from 1. */
+    /** Returns the backend server with this number, counting from 1. */
     Backend server(int number) {
         return portOffset == 0 ? site.server(number) : servers.get(number - 1);
     }
@@ -118,7 +118,7 @@ final class ControlSite implements AutoCloseable {
                 """.formatted(Site.VIP_V4, Site.PORT + portOffset, targets, proxy, weir.pins(), settings);
     }
 
-    /** Formats another configuration for this node. The admin API stays enabled, as a reload cannot disable it. */
+    /** Formats a configuration for a reload. It keeps the admin API enabled, because a reload cannot disable it. */
     String config(Desired desired) {
         return weir.text(desired).replace(":admin-api {:enabled false", ":admin-api {:enabled true");
     }
@@ -157,7 +157,7 @@ final class ControlSite implements AutoCloseable {
         }
     }
 
-    /** Opens connections and returns how many each server answered. */
+    /** Opens this many connections, and returns the number answered by each server, keyed by server name. */
     TreeMap<String, Integer> ask(int connections) {
         TreeMap<String, Integer> answers = new TreeMap<>();
         Crowd.repeat(connections, this::ask).forEach(name -> answers.merge(name, 1, Integer::sum));

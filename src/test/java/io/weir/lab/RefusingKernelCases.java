@@ -78,7 +78,10 @@ abstract class RefusingKernelCases {
         return "this kernel, " + KERNEL + ", refuses the program " + program + " (EACCES): install a newer weir";
     }
 
-    /** Writes a copy of a BPF object in which one program is invalid. The copies of earlier calls stay in effect. */
+    /**
+     * Writes a copy of a BPF object file in which the given program is invalid. Copies of other object files from
+     * earlier calls are kept.
+     */
     private static void invalidate(Lab lab, String object, String program) throws IOException {
         Path objects = Files.createDirectories(lab.file("refused").resolve("bpf"));
         Files.write(
@@ -87,9 +90,9 @@ abstract class RefusingKernelCases {
     }
 
     /**
-     * Starts Weir with the BPF objects that {@link #invalidate} wrote, by putting them on the boot class path. Changing
-     * that path makes Java reject Weir's class data sharing archive. So the archive option is removed, which lets the
-     * JDK's default archive speed up the start.
+     * Starts Weir with the invalid BPF objects that {@link #invalidate} wrote, by putting them on the boot class path.
+     * With a changed boot class path, Java rejects Weir's class data sharing archive. The option for that archive is
+     * therefore removed, so that the JDK's default archive can still speed up the start.
      */
     private static Program startWithInvalidPrograms(Host host, String... arguments) {
         List<String> words = new ArrayList<>(BuiltProgram.words(arguments));

@@ -81,7 +81,7 @@ class SmallHostTest {
                 .isLessThanOrEqualTo(metrics.value("lb_heap_committed_bytes"));
     }
 
-    /** JUnit runs this last, so it can stop the node that the other tests share. */
+    /** JUnit runs nested classes last, so these tests may stop the node that the outer class's tests share. */
     @Nested
     class RefusingKernel extends RefusingKernelCases {
         RefusingKernel() {

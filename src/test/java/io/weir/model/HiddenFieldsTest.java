@@ -71,7 +71,7 @@ class HiddenFieldsTest {
                 .anyMatch(record::equals);
     }
 
-    /** The classes whose constructor an instruction calls, or uses as a method reference. */
+    /** Returns the class whose constructor a bytecode instruction calls or takes a method reference to, if any. */
     private static Stream<ClassDesc> constructedBy(CodeElement instruction) {
         return switch (instruction) {
             case InvokeInstruction call
@@ -108,7 +108,7 @@ class HiddenFieldsTest {
     }
 
     @Test
-    void the_constructor_check_detects_both_direct_calls_and_method_references() {
+    void the_scan_for_forbidden_constructor_calls_finds_both_direct_calls_and_method_references() {
         Group group = WITH_HIDDEN_FIELDS.proxies().getFirst().defaultGroup();
         assertThat(new LosesFields().byCall(group)).isNotEqualTo(group);
 
@@ -129,7 +129,10 @@ class HiddenFieldsTest {
                 .isSubsetOf(CREATORS.keySet().stream().map(Class::getName).toList());
     }
 
-    /** Calls each {@code with} method with the record's current value. The result must equal the original record. */
+    /**
+     * Calls each {@code with} method of a record with the value that the record already has. The copy must equal the
+     * original, which shows that no field was lost.
+     */
     @Test
     void every_with_method_keeps_the_hidden_fields() throws ReflectiveOperationException {
         Proxy proxy = WITH_HIDDEN_FIELDS.proxies().getFirst();
@@ -147,7 +150,7 @@ class HiddenFieldsTest {
     }
 
     @Test
-    void copies_of_the_cluster_and_the_control_plane_keep_the_hidden_settings() {
+    void copying_the_cluster_or_control_plane_settings_keeps_the_fields_stored_in_an_annotated_list() {
         Settings settings = WITH_HIDDEN_FIELDS.settings();
         ControlPlane control = settings.control();
         Cluster strict = control.cluster().withForwardSecrecy().withBindAddress(Optional.empty());
@@ -175,8 +178,8 @@ class HiddenFieldsTest {
     }
 
     /**
-     * Calls a {@code with} method once for each accessor of the record whose type matches the method's parameter,
-     * passing the accessor's value. Returns the resulting copies of the record.
+     * Calls a {@code with} method with each of the record's current field values that has the right type. Returns the
+     * resulting copies of the record.
      */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();

@@ -39,7 +39,7 @@ final class GuardRows {
                             story.client(api).dropped(Reason.LOOPBACK);
                             story.client(story.udp(CLIENT, LOOPBACK_TARGET)).dropped(Reason.LOOPBACK);
                             story.client(ping(story, api)).dropped(Reason.LOOPBACK);
-                            // The packet is dropped even if a wildcard listener uses its port.
+                            // A packet to a loopback address is dropped even if a wildcard listener uses its port.
                             story.client(toPort(story.syn(CLIENT, LOOPBACK_TARGET), ANYWHERE.port()))
                                     .dropped(Reason.LOOPBACK);
                             IpAddress own = IpAddress.parse(story.v4() ? "127.8.7.6" : "::1");
@@ -118,8 +118,8 @@ final class GuardRows {
                             protect(story);
                             story.client(toPort(story.syn(NEAR_LINK_TARGET, TARGET), SSH))
                                     .passed(Reason.NOT_SERVICE);
-                            // The source is a target's address, but that target is behind another interface. So the
-                            // packet is forged.
+                            // The source is the address of a target that is behind another interface, so this packet
+                            // must be forged.
                             story.client(toPort(story.syn(OTHER_TARGET, TARGET), SSH))
                                     .dropped(Reason.PROTECTED);
                         })

@@ -94,7 +94,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_server_name_is_found_up_to_the_last_buffered_byte() {
+    void a_server_name_is_found_even_if_it_ends_at_the_last_byte_of_the_buffer() {
         byte[] empties = ClientHello.join(
                 Collections.nCopies(4300, ClientHello.filler(0)).toArray(byte[][]::new));
         List<byte[]> hellos = List.of(
@@ -152,7 +152,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_flood_of_syns_and_guessed_cookies_takes_no_memory_and_harms_no_connection() {
+    void a_flood_of_syns_and_forged_syn_cookies_allocates_no_state_and_harms_no_real_connection() {
         times(1, random -> {
             Caller established = new Caller(story);
             Caller waiting = established.next();
@@ -162,8 +162,8 @@ class HelloTest extends SurroundedTest {
             for (forger.port = 30_000; forger.port < 45_000; forger.port++) {
                 forger.isn = 1_000_000 + random.nextInt(1 << 30);
                 forger.cookie = Tcp.in(pass(forger.syn())).sequence() + (1 << 30);
-                // Forge only a few ACKs. Each has a chance of 1 in 2^24 to be accepted as a valid SYN cookie, which
-                // would fail the test.
+                // Forge only a few ACKs, because each one has a 1 in 2^24 chance of containing a valid SYN cookie by
+                // accident. A valid cookie would fail the test.
                 if (forger.port % 200 < 2) {
                     pass(forger.hello());
                 }
@@ -177,7 +177,7 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void the_oldest_hellos_are_evicted_from_a_full_table_and_counted() {
+    void a_full_client_hello_table_evicts_its_oldest_connections_and_counts_the_evictions() {
         times(1, random -> {
             int silent = 4 * Hellos.PLACES;
             holdPlaces(10_000, silent);
@@ -204,14 +204,14 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_client_is_reset_if_its_buffered_hello_is_evicted_and_not_retransmitted() {
+    void a_client_gets_an_rst_if_its_buffered_client_hello_is_evicted_unless_it_resends_all_of_it() {
         times(1, random -> {
             Caller reading = new Caller(story);
             Caller calling = reading.next();
             Caller repeating = calling.next();
             int end = reading.stream.length;
-            // Evict one connection at a time. The data path remembers evicted connections in slots, and a second
-            // eviction could overwrite the first one's slot.
+            // Evict one connection at a time. The data path remembers evicted connections in a small hash table, where
+            // a second eviction could overwrite the entry of the first.
             givesWayAfter(reading, 50, () -> {});
             story.client(reading.bytes(50, end)).answered(Reason.CONNECTION_UNKNOWN, reading.reset());
 
@@ -226,7 +226,10 @@ class HelloTest extends SurroundedTest {
         });
     }
 
-    /** Sends part of a ClientHello, runs {@code then}, and fills the table so that the ClientHello is evicted. */
+    /**
+     * Sends part of a ClientHello and runs {@code then}. Next, fills the table of waiting connections, so that this
+     * connection is evicted.
+     */
     private void givesWayAfter(Caller caller, int bytes, Runnable then) {
         path.hellos().clear();
         caller.opens();
@@ -262,10 +265,10 @@ class HelloTest extends SurroundedTest {
     }
 
     @Test
-    void a_syn_cookie_stays_valid_for_the_whole_hello_timeout() {
+    void a_syn_cookie_stays_valid_until_the_timeout_for_receiving_the_client_hello() {
         times(1, random -> {
             Caller caller = new Caller(story);
-            path.hellos().configure(8 * 32_000, true); // a hello timeout of 8 default SYN cookie periods
+            path.hellos().configure(8 * 32_000, true); // set the ClientHello timeout to 8 default SYN cookie periods
             path.hellos().enterPeriod(800);
             caller.getsCookie();
             path.hellos().enterPeriod(808);
@@ -286,8 +289,8 @@ class HelloTest extends SurroundedTest {
     }
 
     /**
-     * Runs three consecutive connections from one port over a lossy network, without clearing state between them. The
-     * losses stop before a handshake can time out.
+     * Runs three consecutive connections from one client port over a lossy network, without clearing state between
+     * them. Packet loss stops early enough that no handshake times out.
      */
     private void histories(Random random) {
         int port = nextPort();
@@ -309,7 +312,8 @@ class HelloTest extends SurroundedTest {
                 } else if (random.nextBoolean()) {
                     conversation.targetRepeats();
                 } else {
-                    // Pause for a multiple of 0.35 s, so that the sum of the pauses is never close to a timeout.
+                    // Pause for a multiple of 0.35 s. The total time paused then never lands close to a timeout, where
+                    // the result would depend on timing.
                     double seconds = 0.35 * (1 << random.nextInt(6));
                     if (seconds < left) {
                         left -= seconds;
@@ -333,7 +337,7 @@ class HelloTest extends SurroundedTest {
         return countedOnce(conversation);
     }
 
-    /** Closes the connection without further packet loss, and checks that both streams arrive completely. */
+    /** Closes the connection, with no more packet loss. Checks that all data has arrived in both directions. */
     private static Outcome closes(Conversation conversation, int length) {
         for (int round = 0; round < 20 && !conversation.isClosed(); round++) {
             if (round > 1) {
@@ -365,7 +369,10 @@ class HelloTest extends SurroundedTest {
         return conversation;
     }
 
-    /** Returns the next client port. Every 100 calls, checks that nothing has leaked and clears the flows. */
+    /**
+     * Returns the next client port. On every 100th call, checks that no connection is left waiting and clears the
+     * flows.
+     */
     private int nextPort() {
         if (++connections % 100 == 0) {
             assertNothingWaits();

@@ -37,7 +37,7 @@ final class ProxyProtocolRows {
 
     private ProxyProtocolRows() {}
 
-    /** A test connection (story) from CLIENT in NAT mode, and the PROXY header that its target must receive. */
+    /** A test connection from CLIENT in NAT mode, together with the PROXY header that its target must receive. */
     record Headed(Story story, byte[] header) {
 
         static Headed v2(Story story) {

@@ -30,8 +30,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests random sequences of connections that compete for a few NAT source ports, against a model. The data path picks
- * ports at random, so the model reads each port from the SYN and checks that it was available.
+ * Runs random sequences of connections that compete for a few NAT source ports, and compares the results with a model.
+ * The model cannot predict the port, because the data path picks it at random. So the model reads the port from the
+ * forwarded SYN, and checks that the port was available.
  */
 @KernelTest
 class SourcePortModelTest extends SurroundedTest {
@@ -100,8 +101,8 @@ class SourcePortModelTest extends SurroundedTest {
 
         void step(int number) {
             where = "replay with --seed " + seed + ", step " + number;
-            // Move on to new client ports every 100 steps. Flows never expire in this test, so with fixed ports the old
-            // flow records would fill their bucket of the flow table.
+            // Switch to new client ports every 100 steps. Flows never expire in this test, so reusing the same ports
+            // would pile up old records in one bucket of the flow table until it is full.
             Client client =
                     new Client(CLIENTS.get(random.nextInt(CLIENTS.size())), 1 + number / 100 + random.nextInt(3));
             Connection holding = holders.get(Modes.FIRST_PORT + random.nextInt(2 * PORTS));
@@ -237,7 +238,7 @@ class SourcePortModelTest extends SurroundedTest {
         }
 
         /**
-         * Stores a replica of a peer node's connection that uses this source port. The replica must get the port,
+         * Simulates a peer node that replicates a connection with this NAT source port. The replica must be stored,
          * unless an established connection already uses the port.
          */
         void report(Client client, int port) {
@@ -254,8 +255,8 @@ class SourcePortModelTest extends SurroundedTest {
 
         /**
          * Advances the clock by 0.3 s, which is short enough that no handshake times out during the test. Does nothing
-         * while a source port belongs to a closed connection, because a packet that arrives a second after the RST
-         * would reopen that connection.
+         * if any connection that holds a source port is closed. Otherwise a later packet could arrive a second after
+         * the RST, which would reopen the closed connection.
          */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {

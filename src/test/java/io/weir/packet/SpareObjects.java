@@ -21,14 +21,14 @@ import java.util.stream.IntStream;
 /** Keeps the BPF programs of one test loaded for the next, because the verifier takes longer than most tests. */
 final class SpareObjects {
 
-    /** The maps of SNI routing. They take 80 MB, so they are emptied only after a test has used them. */
+    /** The BPF maps for SNI routing. Clearing their 80 MB is slow, so it is done only if a test has used them. */
     private static final Set<String> SNI_MAPS =
             Set.of(MapShape.HELLO_SETS, MapShape.HELLOS, MapShape.ROUTE_MARKS, MapShape.TARGET_OPTIONS);
 
     /** Tests use only target indices below this number. */
     private static final int TARGETS = 256;
 
-    /** The unused programs, by the number of connections that their maps are sized for. */
+    /** The loaded BPF objects that no test is using, keyed by the connection capacity of their maps. */
     private static final Map<Integer, BpfObjects> SPARE = new HashMap<>();
 
     private SpareObjects() {}
@@ -72,8 +72,8 @@ final class SpareObjects {
                         arena.allocate((long) indices.length * map.valueSize(), 8),
                         indices.length);
             }
-            // This is a program array or a map of maps. Such a map still lists its key after a delete, so a loop that
-            // deletes until the map is empty would never end. Delete the only key once.
+            // A map with a single element is a program array or a map of maps. These map types still list a key after
+            // its deletion, so deleting until the map is empty would loop forever. Delete the key just once.
         } else if (entries == 1) {
             try (Arena arena = Arena.ofConfined()) {
                 map.delete(Installation.number(0, arena));

@@ -103,8 +103,8 @@ final class UdpRows {
                         .everywhere()
                         .counting(Reason.TABLE_FULL),
                 Row.of("UDP flows get half of the table, and the rest is for TCP", story -> {
-                            // The high watermark is 3/4 of the flow table's capacity, so this simulates a table for
-                            // four flows.
+                            // The high watermark (the "nearly full" threshold) is 3/4 of the flow table's capacity. So
+                            // a watermark of 3 simulates a table for four flows.
                             story.node(setup -> setup.withHighWatermark(3));
                             confirm(story, 5000);
                             confirm(story, 5001);
@@ -187,8 +187,8 @@ final class UdpRows {
         byte[] bytes = translated
                 .with(((Transport.Udp) translated.transport()).withData(new byte[2]))
                 .transportBytes();
-        // Bytes 6 and 7 are the UDP checksum of the translated packet with a payload of two zero bytes. Using that
-        // checksum as the payload makes the ones' complement sum 0xffff, so the new checksum is zero.
+        // "bytes" is the translated packet with a payload of two zero bytes, and bytes 6 and 7 are its UDP checksum.
+        // Use that checksum as the payload. The ones' complement sum is then 0xffff, so the new checksum is zero.
         byte[] data = {bytes[6], bytes[7]};
         Packet chosen = packet.with(udp.withData(data));
         assertThat(translated

@@ -8,14 +8,17 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * A transition table as text: a header with events, then a row for each state, which starts with its name. Columns are separated
- * by at least two spaces. A cell has the next state or {@code refused}.
+ * A state transition table in text form. The header row lists the events. Each further row starts with a state, and
+ * each cell holds the next state or {@code refused}. Columns are separated by at least two spaces.
  */
 record Matrix(String text) {
 
     static final String REFUSED = "refused";
 
-    /** Compares every cell with {@code outcome}, which returns the actual next state for a state and an event. */
+    /**
+     * Checks every cell of the transition table against {@code outcome}, which returns the actual next state for a
+     * state and an event.
+     */
     void check(BiFunction<String, String, String> outcome) {
         List<List<String>> rows = text.lines()
                 .filter(line -> !line.isBlank())
@@ -32,7 +35,7 @@ record Matrix(String text) {
         }
     }
 
-    /** Returns a transition as it appears in the table: the name of the next state, or "refused". */
+    /** Formats a transition as a cell of the transition table: the name of the next state, or "refused". */
     static <S> String cell(Transition<S> transition, S before, Function<S, String> name) {
         return switch (transition.outcome()) {
             case REFUSED -> {

@@ -90,7 +90,10 @@ class ProcessReaperTest {
         Await.until("the children have ended", () -> processes.stream().noneMatch(ProcessReaperTest::isRunning));
     }
 
-    /** Returns whether the process still has an executable. isAlive() would also be true for a zombie process. */
+    /**
+     * Whether the process is running, judged by whether it has an executable. isAlive() is unsuitable, because it is
+     * also true for a zombie process.
+     */
     private static boolean isRunning(ProcessHandle process) {
         return process.info().command().isPresent();
     }

@@ -114,7 +114,7 @@ class WorldTest {
     }
 
     @Test
-    void a_partitioned_node_is_declared_dead_and_rejoins_after_healing() {
+    void a_partitioned_node_is_declared_dead_and_rejoins_when_the_partition_ends() {
         World world = world(Seed.random(1));
         world.run(1_000);
 
@@ -128,7 +128,7 @@ class WorldTest {
     }
 
     @Test
-    void a_restarted_node_has_a_new_process_and_boot_number() {
+    void restarting_a_simulated_node_creates_a_new_process_with_a_new_boot_number() {
         World world = world(Seed.random(1));
         world.run(1_000);
         Counter before = counter(world, ONE);

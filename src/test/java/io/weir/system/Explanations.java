@@ -41,8 +41,8 @@ record Explanations(Site site, Traffic traffic) {
                         plan.arrivesFrom().withPort(plan.family(), prepared.connection().id),
                         plan.service().vip().withPort(plan.family(), plan.port()),
                         plan.opening().serverName().map(name -> "&sni=" + name).orElse(""));
-        // With ECMP, any node may receive the connection. Nodes differ in round robin position and source address, so
-        // ask every active node, and require one prediction to match.
+        // With ECMP, any node may receive the connection, and the nodes differ in their round robin position and source
+        // address. So ask every active node for its prediction. At least one prediction must match.
         List<JsonNode> answers = (site.steering.usesAllNodes() ? site.nodes : List.of(site.steering.active()))
                 .stream().map(node -> node.get(question)).toList();
         Connection connection = plan.isDenied() ? prepared.start() : prepared.run();

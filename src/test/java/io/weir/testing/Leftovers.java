@@ -22,12 +22,12 @@ public final class Leftovers {
 
     private Leftovers() {}
 
-    /** The name for resources of this process. */
+    /** Returns a name for this process's namespaces, pins or files, in the form PREFIX-PID. */
     public static String ownName(String prefix) {
         return prefix + "-" + ProcessHandle.current().pid();
     }
 
-    /** Removes the resources of processes that no longer run. */
+    /** Removes the network namespaces, BPF pins and files that dead test processes have left behind. */
     public static void ofTheDead(String prefix) {
         Stream.of(NAMESPACES, BPF, FILES)
                 .flatMap(directory -> children(directory).stream())
@@ -40,8 +40,8 @@ public final class Leftovers {
     }
 
     /**
-     * Removes the resources that have this name, with or without a suffix. Also kills the processes in the removed
-     * namespaces.
+     * Removes the network namespaces, BPF pins and files that have this name, with or without a suffix. Also kills the
+     * processes in the removed namespaces.
      */
     public static void remove(String name) {
         removeNamespaces(children(NAMESPACES).stream()
@@ -50,7 +50,7 @@ public final class Leftovers {
         for (Path directory : List.of(BPF, FILES)) {
             children(directory).stream().filter(path -> isOf(name(path), name)).forEach(Leftovers::removeTree);
         }
-        // A node names its files in /run/weir after its bpffs directory, so their names contain this name.
+        // A node's files in /run/weir are named after its bpffs directory, whose name contains "name".
         tree(RUN.resolve("weir")).stream()
                 .filter(path -> name(path).matches(".*" + name + "([^0-9].*)?"))
                 .forEach(Leftovers::removeTree);

@@ -6,12 +6,12 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Runs commands of the operating system and waits for their end. */
+/** Runs external commands and waits for them to exit. */
 public final class Run {
 
     /**
-     * "ip link" prints this line, but still succeeds, while a test in another JVM adds or deletes a namespace. The
-     * cause is that ip opens every file in /run/netns to find the name of a veth peer's namespace.
+     * "ip link" may print this line, and still succeed, while a test in another JVM adds or deletes a namespace. This
+     * happens because ip opens every file in /run/netns to find the name of a veth peer's namespace.
      */
     private static final String NAMESPACE_RACE = "Error: Peer netns reference is invalid.\n";
 
@@ -22,7 +22,7 @@ public final class Run {
         return withInput("", words);
     }
 
-    /** Like {@link #command}, with a short text as the command's input. */
+    /** Runs a command that must succeed, with a short text as its input, and returns its output. */
     public static String withInput(String input, String... words) {
         Result result = run(input, words);
         if (result.status() != 0) {
@@ -42,7 +42,7 @@ public final class Run {
         return run("", words).status();
     }
 
-    /** Like {@link #status}, with a short text as the command's input. */
+    /** Runs a command with a short text as its input, and returns its exit status. */
     static int statusWithInput(String input, String... words) {
         return run(input, words).status();
     }

@@ -17,7 +17,7 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
 
         record Value(List<String> labelValues, double value) implements Sample {}
 
-        /** A histogram sample. Its buckets are fetched lazily, because those of all targets would take megabytes. */
+        /** A histogram sample. Buckets are fetched on demand, because holding them for all targets takes megabytes. */
         record Times(List<String> labelValues, Supplier<Distribution> distribution) implements Sample {}
     }
 

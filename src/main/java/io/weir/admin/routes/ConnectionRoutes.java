@@ -94,7 +94,7 @@ public record ConnectionRoutes(ManagedNode node) {
      * @param target the target's address; null if none was chosen
      * @param failure the kind of failure, as in {@code lb_failed_connections_total}
      * @param reason the data path's more specific reason, if any; {@code retried} if another target was tried
-     * @param pending whether the handshake has yet to time out; until it does, it is not in the failure counters
+     * @param pending true if the handshake has not timed out yet, and so is not yet counted as a failure
      */
     public record FailedView(
             String time,

@@ -32,7 +32,7 @@ public final class Request implements AutoCloseable {
      */
     static final int MAX_REVISION_BODY = Math.clamp(Heap.LIMIT / 16, MAX_BODY, 24 << 20);
 
-    /** Bodies up to this size skip the heap reservation, so that a small request never waits behind large uploads. */
+    /** Bodies up to this size need no reservation of heap memory, so they never wait behind large uploads. */
     private static final int SMALL_BODY = 4 << 10;
 
     private static final String RIGHTS = "rights";
@@ -62,12 +62,10 @@ public final class Request implements AutoCloseable {
         leases.forEach(HeapShare.Lease::close);
     }
 
-    /** Stores the caller's access level in the request context, where handlers can read it. */
     public static void setRights(Context context, Access rights) {
         context.attribute(RIGHTS, rights);
     }
 
-    /** Whether the caller has at least this access level. */
     boolean may(Access access) {
         Access rights = Optional.ofNullable(context.<Access>attribute(RIGHTS)).orElse(Access.ANYONE);
         return rights.compareTo(access) >= 0;

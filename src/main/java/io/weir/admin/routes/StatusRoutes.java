@@ -28,7 +28,7 @@ public final class StatusRoutes {
     /** How long packet counters are cached, because reading all of them from the kernel is expensive. */
     private static final Duration OLDEST_VERDICTS = Duration.ofMillis(100);
 
-    /** How long to cache the list of host settings that block traffic. Building it reads all firewall rules. */
+    /** How long the list of host settings that block traffic is cached. Building the list reads all firewall rules. */
     private static final Duration OLDEST_OBSTACLES = Duration.ofSeconds(30);
 
     private final ManagedNode node;
@@ -247,8 +247,8 @@ public final class StatusRoutes {
     }
 
     /**
-     * Lists the host settings that block traffic. Most entries are cached. The entry for disabled IP forwarding is
-     * instead taken from the node's current problems ({@code outages}), which are more up to date.
+     * Lists the host settings that block traffic. Most entries come from a cache. Only the entry for disabled IP
+     * forwarding comes from {@code outages}, the node's current problems, because those are more up to date.
      */
     private List<String> obstacles(List<Ongoing> outages) {
         Stream<String> forwarding = outages.stream()

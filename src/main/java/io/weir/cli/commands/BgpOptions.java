@@ -72,7 +72,7 @@ final class BgpOptions {
         return sources.stream().map(word -> word.replaceFirst("/.*", "")).toList();
     }
 
-    /** Returns a joining node's --source-address values, given the inviting node's configuration {@code ofPeer}. */
+    /** Returns the --source-address values for a node that joins a cluster. {@code ofPeer} is the inviter's file. */
     static List<String> joiningSources(String ofPeer, List<IpAddress> own) {
         Settings peer = ofPeer.contains(":source-networks")
                 ? ConfigFile.parse(ofPeer, "the inviting node's file").settings()

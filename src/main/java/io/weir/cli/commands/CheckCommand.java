@@ -56,8 +56,8 @@ final class CheckCommand extends PrintingCommand {
 
         List<String> startErrors = services().stopsService(config, desired);
         if (!isJson()) {
-            // The package's postinst script looks for the words "no proxy" in this output, so keep them. Starting the
-            // service with no proxy would stop the traffic that an attached data path still forwards.
+            // Keep the words "no proxy" in this output. The package's postinst script uses them to avoid starting a
+            // service without proxies, which would stop the traffic that the attached data path still forwards.
             boolean isJoined =
                     desired.settings().revisions() && desired.proxies().isEmpty();
             out().println(config + " is valid: "

@@ -46,9 +46,9 @@ final class ReloadCommand extends PrintingCommand {
     }
 
     /**
-     * Reloads through the admin API, and falls back to SIGHUP. The CLI reads its API key and certificate from the
-     * edited configuration file, so the API call fails if the node does not use them yet or they are missing. SIGHUP
-     * needs no credentials, and makes the node load the new file or report its errors.
+     * Reloads through the admin API, and falls back to SIGHUP. The CLI takes its API key and certificate from the
+     * edited configuration file. The API call therefore fails if these credentials are missing or newer than the
+     * node's. SIGHUP needs no credentials, and makes the node load the new file or report its errors.
      */
     private List<Change> reload() {
         try {
@@ -114,7 +114,7 @@ final class ReloadCommand extends PrintingCommand {
         Desired read = services().load(file).desired();
         boolean differs = !read.settings().revisions()
                 && difference(client, read).stream()
-                        .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // may be set by --stats
+                        .anyMatch(change -> !change.path().equals("settings.stats-enabled")); // --stats can override it
         if (differs) {
             note("this node does not run " + file + ": it reloaded the file that it was started with");
         }

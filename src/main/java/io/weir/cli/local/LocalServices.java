@@ -192,9 +192,9 @@ public final class LocalServices implements CommandServices {
     }
 
     /**
-     * Adds the error that the configuration is too large for the data path, unless it already has other errors. A
-     * starting node would report those other errors first, and they can be more precise. For example, the error for too
-     * many SNI routes has a line number.
+     * Adds the error {@code shortage}, which says that the configuration is too large for the data path. Does nothing
+     * if there are other errors, because a starting node would report those first, and they can be more precise. For
+     * example, the error for too many SNI routes has a line number.
      */
     private static Configuration refusedFor(String shortage, Configuration read) {
         return read.refusals().isEmpty()
@@ -290,7 +290,7 @@ public final class LocalServices implements CommandServices {
                             Thread.ofPlatform().name("weir-warm-up").daemon()::start)
                     : CompletableFuture.completedFuture(null);
             Node node = started(request);
-            classes.exceptionally(_ -> null).join(); // ignore errors here; they recur when the admin server starts
+            classes.exceptionally(_ -> null).join(); // a class loading error will recur when the admin server starts
             if (!listWarnings.isEmpty()) {
                 node.reloads().failed(ReloadCounts.Result.REFUSED, listWarnings);
             }

@@ -72,7 +72,7 @@ public record TargetRow(
         return rows;
     }
 
-    /** Reads each target's health and volume. For thousands of targets, this is far cheaper than {@link #json}. */
+    /** Parses each target's health and traffic volume. This is far cheaper than {@link #json} for many targets. */
     static List<TargetRow> read(NodeClient.Pending health, NodeClient.Pending traffic) {
         Map<List<String>, VolumeView> volumes = new HashMap<>();
         traffic.forEach(

@@ -14,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Records what {@code weir setup} has changed on this host since the last {@code --undo}. Only a file's first change is
- * recorded, so one undo reverts several setups.
+ * Records what {@code weir setup} has changed on this host since the last {@code --undo}. Only the first change to each
+ * file is recorded, so a single undo restores the original files even after several setup runs.
  *
  * <pre>
  * weir-setup 1
@@ -28,7 +28,7 @@ final class SetupRecord {
 
     private static final String HEADER = "weir-setup 1";
 
-    /** The only files that the record may name. Undo runs as root, so a forged record must not reach other files. */
+    /** The only files that {@code --undo} may touch. It runs as root, so a forged record must not name other files. */
     private static final String FILES =
             "(weir/weir\\.edn|weir/keyring|weir/addresses|keepalived/keepalived\\.conf|bird/bird\\.conf)";
 
@@ -92,7 +92,7 @@ final class SetupRecord {
         return Collections.unmodifiableMap(copies);
     }
 
-    /** The load balancer that Weir has replaced. */
+    /** Returns the name of the load balancer program, such as haproxy, that {@code weir setup} has replaced. */
     Optional<String> program() {
         return program;
     }

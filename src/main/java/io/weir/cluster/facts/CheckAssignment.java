@@ -38,13 +38,13 @@ final class CheckAssignment {
         this.checkers = checkers;
     }
 
-    /** Sets how many nodes check each target. Returns whether {@link #fingerprint} has changed. */
+    /** Sets how many nodes check each target. Returns whether the configuration hash ({@link #fingerprint}) changed. */
     boolean setCheckers(OptionalInt other) {
         checkers = other;
         return updateFingerprint();
     }
 
-    /** Sets the health checks of all configured targets. Returns whether {@link #fingerprint} has changed. */
+    /** Sets the health checks of all targets. Returns whether the configuration hash ({@link #fingerprint}) changed. */
     boolean setChecks(Map<ProxyTarget, HealthCheck> all) {
         checks = Map.copyOf(all);
         return updateFingerprint();
@@ -60,7 +60,7 @@ final class CheckAssignment {
         return fingerprint != before;
     }
 
-    /** Hashes a health check as text, because the hashCode of records and enums differs between processes. */
+    /** Hashes the text form of a health check. Its hashCode is unsuitable, because it differs between processes. */
     private static long fingerprint(ProxyTarget target, HealthCheck check) {
         byte[] text =
                 (target.proxy() + "\n" + target.endpoint() + "\n" + check.identity()).getBytes(StandardCharsets.UTF_8);

@@ -17,12 +17,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
-/** Lists this node's current check results, open circuits and drains, to send to peers when sharing is enabled. */
+/** Lists this node's check results, open circuit breakers and drains, for sending to peers once sharing is enabled. */
 final class CurrentDecisions {
 
     private CurrentDecisions() {}
 
-    /** Lists this node's decisions of the given kinds, except drains and open circuits that are already shared. */
+    /** Lists this node's target state of the given kinds, omitting drains and open circuit breakers already shared. */
     static List<Decision> unreported(Conditions conditions, Set<SharedFact.Kind> kinds, FactStore store) {
         return of(conditions).stream()
                 .filter(decision -> kinds.contains(decision.kind()))
@@ -47,7 +47,7 @@ final class CurrentDecisions {
         });
         conditions.circuits().forEach((target, circuit) -> {
             if (circuit instanceof Circuit.Open open
-                    && open.held()) { // share only circuits that the operator has opened
+                    && open.held()) { // share only circuit breakers that an operator opened manually
                 decisions.add(new Decision.Opened(target, true, open.why()));
             }
         });
@@ -61,8 +61,8 @@ final class CurrentDecisions {
     }
 
     /**
-     * Converts the operator's drains, open circuits and health overrides to the form that is shared with peers. Each
-     * gets the oldest possible timestamp, so that it loses to any cancellation that was made on a peer.
+     * Converts the operator's drains, open circuit breakers and health overrides to facts for sharing with peers. Each
+     * fact gets the oldest possible timestamp, so that a cancellation made on any peer takes precedence.
      */
     static Map<FactKey, SharedFact> asOldestFacts(Conditions conditions, NodeId self) {
         HybridTime first = new HybridTime(0, 0, self);

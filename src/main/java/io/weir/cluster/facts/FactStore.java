@@ -19,7 +19,7 @@ import java.util.function.Predicate;
  * while its target is configured on this node. Other facts are kept for a while, because a peer may have a newer or
  * older configuration.
  *
- * <p>A fact's age is the time since any node was last known to have its target configured. At the age {@link #staleMs},
+ * <p>A fact's age is how long ago its target was last known to be configured on any node. At the age {@link #staleMs},
  * nodes stop sending the fact. They delete it only at twice that age, so that no peer sends a deleted fact back.
  */
 final class FactStore {
@@ -78,7 +78,7 @@ final class FactStore {
         return configured.contains(target);
     }
 
-    /** Merges an entry into the store. {@code ageMs} is the time since any node had the target configured. */
+    /** Merges a fact into the store. {@code ageMs} is how long ago its target was last configured on any node. */
     Outcome put(FactKey key, SharedFact fact, long ageMs, long now) {
         Entry entry = entries.get(key);
         boolean here = isConfigured(key.target());
@@ -140,7 +140,7 @@ final class FactStore {
         }
     }
 
-    /** Returns the entries that will expire unless a peer confirms that their targets are still configured. */
+    /** Returns the facts about targets not configured here that will expire unless a peer confirms it has them. */
     List<FactKey> unconfirmed(long now) {
         return entries.entrySet().stream()
                 .filter(entry -> age(entry.getKey(), entry.getValue(), now) >= CONFIRM_AFTER * interval)
@@ -159,7 +159,7 @@ final class FactStore {
         return buckets.copy();
     }
 
-    /** Returns the unexpired entries of the hash buckets whose bits are set in the mask. */
+    /** Returns the unexpired facts in the hash buckets that {@code mask} selects. Bit n selects bucket n. */
     List<AgedFact> in(long mask, long now) {
         List<AgedFact> found = new ArrayList<>();
         entries.forEach((key, entry) -> {

@@ -6,8 +6,8 @@ import java.util.SequencedSet;
 import java.util.UUID;
 
 /**
- * Remembers the nonces of recent handshakes, so that a replayed handshake is not misreported as a wrong key. A replay
- * fails even without this class, because the session keys also depend on a fresh nonce of the accepting node.
+ * Remembers the nonces of recent handshakes, so that a replayed handshake is reported as a replay and not as a wrong
+ * key. Security does not rely on this class: a replay fails anyway, as session keys depend on a fresh receiver nonce.
  */
 final class RecentNonces {
 

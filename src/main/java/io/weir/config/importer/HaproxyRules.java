@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 /** The rules of one HAProxy section that reject a connection or select its backend or server. */
 final class HaproxyRules {
 
-    /** The accept and reject rules of each HAProxy phase, such as "connection". Each phase uses its first match. */
+    /** The accept and reject rules by HAProxy phase, such as "connection". In each phase, the first match wins. */
     private final Map<String, RuleList<Boolean>> refusals = new LinkedHashMap<>();
 
     private final RuleList<Directive> backends = new RuleList<>();
@@ -128,7 +128,7 @@ final class HaproxyRules {
         }
     }
 
-    /** Call this last. Reports unconverted accept rules as harmless if no reject rule has followed them. */
+    /** Call this last. An accept rule that could not be converted is reported as harmless if no reject rule follows. */
     void finish() {
         undecided.values().forEach(accepts -> accepts.keySet().forEach(remarks::meaningless));
     }

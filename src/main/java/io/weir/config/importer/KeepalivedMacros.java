@@ -17,7 +17,7 @@ final class KeepalivedMacros {
     private static final Pattern PARAMETER = Pattern.compile("\\$(?:\\{(\\w+)}|(\\w+)(?=\\s|$))");
     private static final Pattern CONDITION = Pattern.compile("@(\\^?)(\\S+)\\s*(.*)", Pattern.DOTALL);
     private static final Pattern LOOP = Pattern.compile("~(SEQx?|LST)\\(([^)]*)\\)\\s*(.*)", Pattern.DOTALL);
-    /** The maximum size of the expanded text. Definitions that refer to each other could otherwise grow forever. */
+    /** The maximum size of the expanded text. Without it, macros that refer to each other would expand forever. */
     private static final int MAX_CHARACTERS = 16 << 20;
 
     private final Remarks remarks;

@@ -98,8 +98,8 @@ public final class HealthCheckKeys {
     }
 
     /**
-     * Groups consecutive HTTP status codes into ranges for output. Only long runs become ranges, so that earlier Weir
-     * versions, which cannot parse ranges, can still read a typical list.
+     * Groups consecutive HTTP status codes into ranges for output. Earlier Weir versions cannot parse ranges, so only
+     * long runs become ranges. A typical list then has no range and stays readable by those versions.
      */
     private static List<List<Integer>> ranges(List<Integer> codes) {
         List<List<Integer>> ranges = new ArrayList<>();

@@ -55,7 +55,7 @@ public final class ProxyKeys {
         private final Kind<List<SourceRoute>> sourceRoutes;
         private final Kind<List<SniRoute>> sniRoutes;
 
-        /** @param listener the proxy's ports if it listens on several; otherwise empty */
+        /** @param listener the ports that the proxy listens on; empty if it listens on only one port */
         Targets(HealthCheck healthDefaults, List<PortRange> listener) {
             group = new GroupKind(healthDefaults, listener);
             sourceRoutes =

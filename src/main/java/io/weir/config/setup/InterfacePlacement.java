@@ -138,8 +138,8 @@ record InterfacePlacement(
     }
 
     /**
-     * Checks that a VRRP pair has a NAT source address that fails over with the VIP. A VIP can serve as the source if
-     * the backends have the VIP's address family and interface. Otherwise the request must name a floating address.
+     * Checks that a VRRP pair has a NAT source address that fails over with the VIP. The VIP itself will do if the
+     * backends use the same address family and interface. Otherwise the user must give a floating --source-address.
      */
     private static void requireMovingSource(
             IpAddress vip, Map<IpAddress, String> clients, SetupRequest request, Network network) {
@@ -216,7 +216,7 @@ record InterfacePlacement(
         return request.vips().stream().map(request::backendFamily).distinct();
     }
 
-    /** Finds a VIP's client-facing interface: by subnet if possible, and otherwise by a route lookup. */
+    /** Finds the interface on which a VIP's clients arrive. Tries the local subnets first, and then a route lookup. */
     private static String clients(IpAddress vip, Network network) {
         return inNetworkOf(vip, network)
                 .or(() -> network.addresses().stream()
@@ -238,7 +238,7 @@ record InterfacePlacement(
                 .max(Comparator.comparing(held -> held.network().prefixLength()));
     }
 
-    /** Returns the address that this host uses to reach its peer. VIPs and other floating addresses are excluded. */
+    /** Returns this host's fixed address for reaching the peer load balancer, never a VIP or other floating address. */
     private static IpAddress own(IpAddress peer, SetupRequest request, Network network) {
         if (network.holds(peer)) {
             throw new SetupException(
@@ -268,7 +268,7 @@ record InterfacePlacement(
         }
     }
 
-    /** Finds the interface for a gateway address. For a link-local gateway, returns the interface of the backends. */
+    /** Finds the interface for a gateway address. A link-local gateway gets the interface towards the backends. */
     private static Held placeGateway(IpAddress gateway, SetupRequest request, Network network) {
         if (gateway.isLinkLocal()) {
             return request.targets(gateway.family())

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The configuration files and remaining steps for a setup request. */
+/** The result of planning {@code weir setup}: the configuration files to write, and the operator's remaining steps. */
 public final class Setup {
 
     private final SetupRequest request;
@@ -42,13 +42,13 @@ public final class Setup {
         return ConfigurationDraft.of(request, place, isShared, options(place.nodes(request)));
     }
 
-    /** Adapts a peer's configuration file to this host, by replacing the host-specific source addresses. */
+    /** Returns the peer's configuration text, with the peer's NAT source addresses replaced by this host's. */
     public String configuration(String ofPeer) {
         return withSourcesKey(
                 ofPeer, ConfigurationDraft.ownSources(request, place).strip());
     }
 
-    /** Puts the source addresses {@code own} into a peer's hand-written configuration. An empty list is ignored. */
+    /** Returns the peer's configuration text with {@code own} as its source addresses, or unchanged if own is empty. */
     public static String withSources(String ofPeer, List<IpAddress> own) {
         return withSourcesKey(ofPeer, ConfigurationDraft.sourcesKey("", own));
     }
@@ -57,14 +57,14 @@ public final class Setup {
         return key.isEmpty() ? ofPeer : ofPeer.replaceAll(":source-addresses\\s*\\[[^]]*]", key);
     }
 
-    /** Returns what the network must provide for BGP in full NAT, as lines for the operator. */
+    /** Returns notes for the operator on how the network must be set up for full NAT with BGP. */
     public List<String> networkNotes() {
         return routedSources.notes();
     }
 
     /**
-     * Returns the {@code weir setup} options that a generated file records in a comment; empty for a hand-written file.
-     * The options list every node as a peer, including the node that generated the file.
+     * Returns the {@code weir setup} options from the comment in a generated configuration; empty for a hand-written
+     * one. In these options, every node is listed as a peer, including the node that generated the file.
      */
     public static Optional<List<String>> optionsIn(String configuration) {
         return configuration
@@ -115,7 +115,7 @@ public final class Setup {
                 .toList();
     }
 
-    /** Returns the VIPs and source addresses to configure, with their interfaces; empty if keepalived adds them. */
+    /** Returns the VIPs and NAT source addresses to add, each with its interface; empty if keepalived adds them. */
     private Stream<Map.Entry<IpAddress, String>> ownAddresses() {
         Map<IpAddress, String> wanted = new LinkedHashMap<>(request.peering().isPresent() ? Map.of() : place.clients());
         place.sources().forEach((source, placement) -> wanted.put(source, placement.interfaceName()));
@@ -130,7 +130,7 @@ public final class Setup {
         return address.getKey() + "/" + address.getKey().family().bits() + " dev " + address.getValue();
     }
 
-    /** Returns the {@code weir setup} options to run on the peer. Interface names are omitted, as they may differ. */
+    /** Returns the {@code weir setup} options for the peer host. Omits interface names, which may differ there. */
     public Optional<String> optionsOfPeer() {
         return place.own()
                 .map(own -> options(Stream.concat(

@@ -100,8 +100,8 @@ public final class FlowEvents implements EventSource {
     }
 
     /**
-     * Converts an idle time from jiffies, and subtracts one jiffy. The measurement can be one jiffy too long, which
-     * would make the connection appear to end before its last packet.
+     * Converts an idle time from jiffies. The measurement can be one jiffy too long, so one jiffy is subtracted.
+     * Otherwise the connection could appear to end before its last packet.
      */
     private Duration idle(long ticks) {
         return jiffies.duration(Math.max(0, ticks - 1));

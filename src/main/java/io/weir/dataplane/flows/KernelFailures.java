@@ -29,7 +29,7 @@ import java.util.function.Predicate;
 /** Reads the reports of failed connections that {@code bpf/flow/failure.h} writes. */
 public final class KernelFailures implements FailureSource, AutoCloseable {
 
-    /** An unfinished handshake is reported after this time. By then, the client has retransmitted its SYN. */
+    /** A handshake still unfinished after this time is reported as failing. The client has resent its SYN by then. */
     private static final Duration PENDING_AFTER = Duration.ofMillis(1500);
 
     private final Function<String, BpfMap> maps;
@@ -86,7 +86,7 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
         return found;
     }
 
-    /** Whether the flow is a handshake that counts as failed if it times out, as in the BPF function has_failed(). */
+    /** Whether the flow is an unfinished handshake whose timeout would count as a failure. See has_failed() in BPF. */
     private static boolean isWaiting(StoredFlow stored) {
         return (stored.state() == FlowState.SYN_SENT || stored.state() == FlowState.SYN_RECEIVED)
                 && ((stored.get(FlowAbi.Flow.ANSWERED) & FlowAbi.ANSWERED_UNPROVEN) == 0

@@ -43,7 +43,6 @@ public record Image(
         return new Image(Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), parameters);
     }
 
-    /** Returns the numbers of all target groups that a listener or route refers to. */
     public Set<Integer> usedGroups() {
         Set<Integer> used = new HashSet<>();
         services.values().forEach(service -> used.add(service.group()));
@@ -93,7 +92,7 @@ public record Image(
     public record ServiceKey(
             Optional<IpAddress> address, int interfaceIndex, int port, int portBits, Protocol protocol) {
 
-        /** Returns the keys that cover a port range: one key for each aligned block of ports. */
+        /** Returns the keys for a port range. The range is split into power-of-two blocks, with one key per block. */
         public static List<ServiceKey> of(
                 Optional<IpAddress> address, int interfaceIndex, PortRange ports, Protocol protocol) {
             return ports.isOnePort()
@@ -115,7 +114,7 @@ public record Image(
 
     public record Service(int proxy, int group, ServiceOptions options) {}
 
-    /** The map key of a source route or an SNI route. It selects some of a proxy's connections. */
+    /** The map key of a route, which matches a proxy's connections by source address or by SNI server name. */
     public sealed interface Match {
         int proxy();
     }
@@ -140,8 +139,8 @@ public record Image(
     public record Route(int group, boolean persistent) {}
 
     /**
-     * The attachment of the data path to one interface. If the value was read from the kernel, {@code mode} is the
-     * actual attach mode. Otherwise it is the desired mode.
+     * The attachment of the data path to one interface. In a Hook that was read from the kernel, {@code mode} is the
+     * actual XDP mode. In any other Hook it is the desired mode.
      */
     public record Hook(int interfaceIndex, Settings.XdpMode mode) {}
 
@@ -172,7 +171,6 @@ public record Image(
             guarded = Set.copyOf(guarded);
         }
 
-        /** Returns a copy with new {@code guarded}, {@code maxConnections} and {@code retiring} values. */
         public Parameters with(
                 Set<Integer> interfaces, Map<Integer, Integer> connections, Map<Integer, Set<Integer>> retiring) {
             return new Parameters(

@@ -21,7 +21,7 @@ final class RetirementChecks {
 
     private static final long INTERVAL_MS = 5_000;
 
-    /** After a scan of the flow table, the next scan waits at least this many times as long as the scan took. */
+    /** The pause after a scan of the flow table is at least this multiple of the scan's duration. */
     private static final int PAUSE_FACTOR = 20;
 
     private final ActiveFlows flows;

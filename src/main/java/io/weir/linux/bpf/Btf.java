@@ -63,7 +63,7 @@ public final class Btf {
     public record Field(String name, int offset, int size, int count, boolean bigEndian, Optional<String> struct) {}
 
     /**
-     * A map as the object declares it.
+     * A BPF map, as declared in the object file.
      *
      * @param type BPF_MAP_TYPE_*
      * @param key the name of the key's type, if that is a struct
@@ -86,7 +86,6 @@ public final class Btf {
         return new Btf(BtfParser.parse(BtfParser.section(elf)));
     }
 
-    /** Reads the kernel's BTF object with this id. */
     public static Btf ofKernel(int id) {
         try (Descriptor descriptor = new Descriptor(Kernel.BY_ID.check("opening BTF object " + id, id))) {
             return new Btf(BtfParser.parse(ByteBuffer.wrap(KernelInfo.btf(descriptor.number()))));

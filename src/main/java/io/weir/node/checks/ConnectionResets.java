@@ -42,10 +42,10 @@ public final class ConnectionResets {
     private final DataPathCounts counts;
     private Snapshot seen = Snapshot.NONE;
 
-    /** The connection counts of failed or removed targets at the last flow table scan. A rise triggers a new scan. */
+    /** Each failed or removed target's connection count at the last flow scan. A higher count triggers a new scan. */
     private Map<Place, Long> countsAtLastScan = Map.of();
 
-    /** The failed targets that were still receiving new connections, because no healthy target was available. */
+    /** The failed targets that, at the previous check, still got new connections because no target was healthy. */
     private Set<Place> lastResorts = Set.of();
 
     public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts) {
@@ -89,8 +89,8 @@ public final class ConnectionResets {
         serving.keySet().stream()
                 .filter(place -> !healthy.contains(place))
                 .forEach(place -> out.putIfAbsent(place, 0L));
-        // If all targets have failed, they still get new connections as a last resort. Those connections are reset only
-        // once a healthy target is available.
+        // If all targets have failed, they still get new connections as a last resort. Do not reset these last-resort
+        // connections until a healthy target is available again.
         Set<Place> due = out.keySet().stream()
                 .filter(place -> !countsAtLastScan.containsKey(place)
                         || (out.getOrDefault(place, 0L) > countsAtLastScan.getOrDefault(place, 0L)

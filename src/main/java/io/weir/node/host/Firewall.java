@@ -27,7 +27,7 @@ final class Firewall {
     private static final Set<String> FORWARD_HOOKS =
             Set.of("ingress", "prerouting", "forward", "postrouting", "egress");
 
-    /** The limit on nft's output, which allows about 5,000 rules. Parsing needs ten times as much heap. */
+    /** The size limit of nft's output, enough for about 5,000 rules. Parsing takes ten times this size in heap. */
     private static final int MAX_BYTES = 2 << 20;
 
     private final List<JsonNode> baseChains = new ArrayList<>();
@@ -85,7 +85,7 @@ final class Firewall {
         return new Firewall(new ObjectMapper().readTree(json));
     }
 
-    /** Whether the table may be disabled. True for any unknown flag, as some nft versions misname "dormant". */
+    /** Whether a table may be disabled. Any unknown flag counts, as some nft versions misname the "dormant" flag. */
     private static boolean mayBeDormant(JsonNode table) {
         return !table.path("flags").toString().matches("(owner|persist|[\\[\\]\", ])*");
     }

@@ -51,8 +51,8 @@ public final class HostListeners {
     }
 
     /**
-     * Restores all VIPs of a proxy that {@link #resolved} has split by VIP, if the proxy translates between IPv4 and
-     * IPv6. One VIP can be the source address for another VIP's clients, so the VIPs must be checked together.
+     * Gives each single-VIP copy from {@link #resolved} all of its proxy's VIPs again, if the proxy translates between
+     * IPv4 and IPv6. The VIPs must be checked together, as one can be the NAT source address for another's clients.
      */
     static Stream<Proxy> rejoined(Stream<Proxy> resolved) {
         return resolved

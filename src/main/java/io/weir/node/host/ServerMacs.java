@@ -26,8 +26,8 @@ public final class ServerMacs {
     private final Consumer<Map<IpAddress, List<byte[]>>> dataplane;
 
     /**
-     * The last known MAC of each server. A failed server keeps its entry, because the server may recover while the Weir
-     * process is stopped and cannot update the data path.
+     * The last known MAC of each server. The entry of a failed server is kept, because the server may recover while the
+     * Weir process is stopped, and nothing could add its MAC to the data path then.
      */
     private final Map<IpAddress, byte[]> known = new HashMap<>();
 

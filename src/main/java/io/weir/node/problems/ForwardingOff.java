@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Finds disabled IP forwarding where proxies need it: in NAT mode, for targets on other hosts. */
+/** Finds interfaces with IP forwarding disabled, although a NAT proxy needs it to reach targets on other hosts. */
 public final class ForwardingOff {
 
     private volatile Optional<String> totalFailure = Optional.empty();
@@ -43,8 +43,8 @@ public final class ForwardingOff {
     }
 
     /**
-     * Returns a reason if disabled forwarding stops all proxies. Only then does the node give up its VIPs. If some
-     * proxies still work, it keeps the VIPs, because forwarding may be disabled on the peer too.
+     * Returns a reason if disabled IP forwarding breaks every proxy, which makes the node give up its VIPs. If some
+     * proxies still work, the node keeps its VIPs, because forwarding may be disabled on the peer too.
      */
     public Optional<String> totalFailure() {
         return totalFailure;

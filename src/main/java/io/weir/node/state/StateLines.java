@@ -40,7 +40,7 @@ import java.util.StringJoiner;
  * recovery TARGET TIME
  * </pre>
  *
- * @param offset the wall clock minus the engine's clock. It is measured once, so a time is always written the same way
+ * @param offset the wall clock minus the engine's clock. It is measured once, so that saved times do not drift
  * @param started the process's start time on the engine's clock. Times read from a file are capped at this value
  */
 record StateLines(long offset, long started) {
@@ -170,7 +170,7 @@ record StateLines(long offset, long started) {
         };
     }
 
-    /** Parses a circuit breaker. A half-open breaker restarts its trial period, because its results are not stored. */
+    /** Parses a circuit breaker's state. Trial results are not saved, so a half-open breaker starts its trial anew. */
     private Circuit circuit(Words words) {
         long since = time(words);
         long usual = words.number();

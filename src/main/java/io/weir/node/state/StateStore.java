@@ -42,7 +42,7 @@ public final class StateStore implements AutoCloseable {
     /** How long an operator's command, which has already taken effect, waits for the state files to be written. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    /** After a write, pause this many times as long as it took. Writes are costly with thousands of targets. */
+    /** The pause after a write is this multiple of the write's duration, as writing thousands of targets is slow. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;
@@ -85,7 +85,7 @@ public final class StateStore implements AutoCloseable {
         this.hadHealthFile = this.observations.exists();
     }
 
-    /** Identifies a state file's owner by boot id and configuration path. Without a boot id, only the path counts. */
+    /** Returns the boot id and configuration path that identify the owner of a state file. Either may be unknown. */
     private static StateFile.Origin origin(Optional<Path> configuration, boolean isAdopted) {
         String boot = KernelFile.text("/proc/sys/kernel/random/boot_id");
         String file = configuration
@@ -94,7 +94,7 @@ public final class StateStore implements AutoCloseable {
         return new StateFile.Origin(boot.isEmpty() ? "unknown" : boot, file, isAdopted);
     }
 
-    /** Whether the BPF maps were left by an old Weir version that wrote no state files, so only the maps have state. */
+    /** Whether the pinned BPF maps come from an old Weir version that did not write state files. */
     public boolean isInherited() {
         return isAdopted && !hadHealthFile;
     }
@@ -119,7 +119,7 @@ public final class StateStore implements AutoCloseable {
                 .collect(Collectors.toSet());
         inherited.ifPresent(image -> InheritedWeights.explain(image, desired, checked, addresses, state, engine.now()));
         state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
-        // If no data path was running, discard stored "healthy" results: each target must pass a new check first.
+        // If no data path was running, discard saved "healthy" results, so that each target must pass a check first.
         state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
         if (cluster.isEmpty()) {
             state.draining().clear();
@@ -128,8 +128,8 @@ public final class StateStore implements AutoCloseable {
         engine.tell(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
         if (!hadHealthFile) {
-            // Create the health file now. If it were missing after a crash, the next process would wrongly conclude
-            // that an old Weir version without state files had pinned the BPF maps.
+            // Create the health file now. Otherwise, after a crash, the next process would find pinned BPF maps but no
+            // state file, and would wrongly conclude that it is upgrading from an old Weir version.
             observations.write(state);
         }
     }
@@ -166,8 +166,8 @@ public final class StateStore implements AutoCloseable {
         } else {
             decisions.write(decided);
         }
-        // Write the health file last. After an upgrade, its old content may be the only record of the drains that were
-        // inferred from the old BPF maps, until decisions.write() above has stored them.
+        // Write the health file last. Drains that an upgrade inferred from the old BPF maps may be recorded only in the
+        // previous health file, so it must not be overwritten before decisions.write() has saved them.
         observations.write(StoredState.observations(state));
     }
 

@@ -65,7 +65,7 @@ public final class Snapshots {
         return this;
     }
 
-    /** Gives the last proxy an SNI route to its default targets. */
+    /** Adds an SNI route to the most recently added proxy. The route uses the proxy's default targets. */
     Snapshots sniRoute(String hostname) {
         ProxyStatus last = proxies.removeLast();
         SniRoute route = new SniRoute(hostname, last.proxy().defaultGroup(), false);
@@ -78,7 +78,7 @@ public final class Snapshots {
         return this;
     }
 
-    /** Puts the last proxy in full NAT, with these source addresses. */
+    /** Switches the most recently added proxy to full NAT mode, with these source addresses. */
     Snapshots fullNat(String... sources) {
         ProxyStatus last = proxies.removeLast();
         Proxy proxy = last.proxy()

@@ -50,7 +50,7 @@ class NodeCommandsTest extends NodeCommandFixture {
     }
 
     @Test
-    void a_command_exits_with_3_if_the_url_is_unreachable() throws IOException {
+    void a_command_exits_with_code_3_if_the_admin_api_url_is_unreachable() throws IOException {
         String url = "http://127.0.0.1:" + closedPort();
         for (String command : List.of("status", "ready")) {
             assertThat(run(command, "--url", url)).isEqualTo(ExitCode.UNREACHABLE);

@@ -23,7 +23,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Uses a fake systemd; src/test/machines/package.sh tests with a real one. */
+/**
+ * Tests the checks of the systemd service by {@code weir doctor}, using a fake systemd. The script
+ * src/test/machines/package.sh tests with a real systemd.
+ */
 class ServiceChecksTest {
 
     @TempDir
@@ -111,7 +114,7 @@ class ServiceChecksTest {
     }
 
     @Test
-    void paths_that_systemd_provides_are_accepted() {
+    void the_log_and_credential_directories_that_systemd_creates_are_not_reported_as_inaccessible() {
         assertThat(obstacles("""
                 :access-log {:enabled true :path "/var/log/weir/access.log"}
                 :admin-api {:enabled true :port 18081 :api-key-file "/run/credentials/weir.service/key"}""")).isEmpty();

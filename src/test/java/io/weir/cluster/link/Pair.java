@@ -81,7 +81,9 @@ final class Pair {
         Session run() throws IOException;
     }
 
-    /** Runs one side of a handshake, and closes its output on failure, as a socket would. */
+    /**
+     * Runs one side of a handshake on a new thread. If the handshake fails, closes {@code out} like a closed socket.
+     */
     static CompletableFuture<Session> async(OutputStream out, Work work) {
         CompletableFuture<Session> done = new CompletableFuture<>();
         Thread.ofPlatform().daemon().start(() -> {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class EdnReaderTest {
 
     @Test
-    void each_value_has_the_number_of_its_first_line() {
+    void the_edn_reader_records_the_line_on_which_each_value_starts() {
         String text = """
                 ;; a comment
                 {:a 1 ; another

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 
-/** A fake {@link ActiveFlows} that counts flows per target only. Every proxy gets the same count for a target. */
+/** A fake {@link ActiveFlows} that has one flow count per target, and reports that count for every proxy. */
 @FunctionalInterface
 public interface CountedFlows extends ActiveFlows {
 

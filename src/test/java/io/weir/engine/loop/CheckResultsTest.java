@@ -75,7 +75,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_new_address_of_a_host_name_waits_for_its_first_check() {
+    void a_newly_resolved_address_of_a_host_name_gets_no_traffic_before_its_first_health_check() {
         names("10.0.0.1");
         rig.apply(CHECKED, "web: eth0 80 -> db.example:80");
         found(1, Status.HEALTHY, "");
@@ -86,7 +86,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void the_target_of_a_new_route_waits_for_its_first_check() {
+    void a_new_target_added_by_a_route_gets_no_traffic_before_its_first_health_check() {
         healthy("web: eth0 80 reject" + TWO);
 
         rig.submit(new Event.AddRoute("web", ProxyText.route("192.168.0.0/16 -> 10.0.0.1:80*50 10.0.0.3:80*50")));
@@ -105,7 +105,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_proxy_that_requires_a_healthy_target_waits_for_a_local_check_even_if_peers_report_one() {
+    void a_proxy_in_reject_mode_waits_for_its_own_health_check_even_if_a_peer_reports_a_healthy_target() {
         rig.apply(CHECKED, "web: eth0 80 reject" + TWO);
         assertThat(weights()).containsExactly(0, 0);
 
@@ -141,7 +141,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void enabling_health_checks_makes_new_targets_wait_for_a_check_but_not_existing_targets() {
+    void when_health_checks_are_enabled_existing_targets_keep_their_traffic_and_new_ones_wait_for_a_check() {
         rig.apply("web: eth0 80 reject" + TWO);
         rig.apply(CHECKED, "web: eth0 80 reject" + THREE);
         assertThat(weights()).containsExactly(50, 50, 0);
@@ -224,7 +224,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_check_failure_caused_by_this_host_is_not_sent_to_peers() {
+    void a_health_check_that_fails_for_lack_of_a_local_route_is_not_reported_to_peers_as_a_failure() {
         withBreaker();
 
         foundNoRoute(1);
@@ -236,7 +236,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void a_circuit_breaker_trip_is_sent_to_peers_only_if_client_connections_caused_it() {
+    void an_open_circuit_breaker_is_reported_to_peers_only_if_failed_client_connections_opened_it() {
         withBreaker();
 
         rig.tell(new Event.ChecksFailed(Map.of(target(1), 5L)));
@@ -274,7 +274,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void target_state_restored_at_startup_is_kept_if_it_arrives_together_with_the_first_configuration() {
+    void state_restored_at_startup_is_not_lost_if_the_engine_gets_it_together_with_the_first_configuration() {
         Engine[] engine = new Engine[1];
         Dataplane interrupted = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {
@@ -296,7 +296,7 @@ class CheckResultsTest {
     }
 
     @Test
-    void errors_while_the_circuit_breaker_is_disabled_do_not_open_a_circuit_later() {
+    void errors_counted_while_the_circuit_breaker_is_disabled_do_not_trip_it_once_it_is_enabled() {
         withBreaker();
         int index = targets().getFirst().index();
         rig.tallies.put(index, new Tally(0, 0, 0, 0, 0, 0));

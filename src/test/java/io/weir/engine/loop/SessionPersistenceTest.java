@@ -40,13 +40,13 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void persistent_proxies_with_the_same_hosts_on_different_ports_have_equal_lookup_tables() {
+    void session_persistence_gives_equal_lookup_tables_to_proxies_whose_targets_differ_only_in_port() {
         rig.apply(HTTP, HTTPS);
         assertThat(hosts(443)).hasSizeGreaterThan(1000).isEqualTo(hosts(80));
     }
 
     @Test
-    void a_persistent_route_and_a_persistent_proxy_with_the_same_hosts_have_equal_lookup_tables() {
+    void session_persistence_gives_equal_lookup_tables_to_a_route_and_a_proxy_with_the_same_hosts() {
         rig.apply(
                 HTTP,
                 "ssh: eth0 22 -> 10.0.0.9:22; 10.0.0.0/8 persistent -> 10.0.0.1:22*50 10.0.0.2:22*30 10.0.0.3:22*20");
@@ -71,7 +71,7 @@ class SessionPersistenceTest {
     }
 
     @Test
-    void direct_server_return_mixes_ipv4_and_ipv6_targets_only_with_a_tunnel() {
+    void direct_server_return_uses_ipv6_targets_for_an_ipv4_vip_only_if_a_tunnel_is_configured() {
         Proxy direct = ProxyText.proxy("https: eth0 10.9.0.2 443 persistent -> 10.0.0.1:443*50 [2001:db8::1]:443*50")
                 .with(ProxyOption.MODE, Mode.DSR);
         apply(direct);

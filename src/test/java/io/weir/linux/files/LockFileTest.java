@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Needs root, to run processes as another user. */
+/** Tests {@link LockFile}. The tests need root, because they run processes as another user. */
 @KernelTest
 class LockFileTest {
 

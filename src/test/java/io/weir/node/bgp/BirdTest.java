@@ -49,7 +49,7 @@ class BirdTest {
     }
 
     @Test
-    void a_missing_or_hanging_BIRD_causes_an_error_with_advice(@TempDir Path directory) throws Exception {
+    void a_missing_or_unresponsive_BIRD_daemon_gives_a_helpful_error(@TempDir Path directory) throws Exception {
         Path socket = directory.resolve("bird.ctl");
         assertThatThrownBy(() -> Bird.sessions(socket, List.of())).hasMessageEndingWith("systemctl restart bird");
         try (ServerSocketChannel silent = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {

@@ -17,7 +17,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void a_node_waits_for_its_initial_peers_but_not_for_peers_that_join_later() {
+    void a_starting_node_waits_to_sync_with_its_initial_peers_but_not_with_peers_that_join_later() {
         InitialSync sync = started(false);
         assertThat(sync.behind()).hasValue("the connections of lb-2 are not synchronised yet");
         missing = Optional.empty();
@@ -55,7 +55,7 @@ class InitialSyncTest {
     }
 
     @Test
-    void each_replicated_connection_restarts_the_initial_sync_timeout() {
+    void the_initial_sync_timeout_restarts_whenever_a_replicated_connection_arrives() {
         InitialSync sync = started(false);
         for (int i = 0; i < 100; i++) {
             now += InitialSync.STALL_TIMEOUT.toNanos() - 1;

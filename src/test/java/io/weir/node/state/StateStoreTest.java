@@ -46,7 +46,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Simulates successive processes that share an in-memory data path and the state files. */
+/**
+ * Tests {@link StateStore} across restarts. The simulated processes share an in-memory data path and the state files.
+ */
 class StateStoreTest {
 
     private static final StateFile.Origin RESTART = new StateFile.Origin("boot-1", "/etc/weir/weir.edn", true);
@@ -152,7 +154,7 @@ class StateStoreTest {
                 List.of(new Proxy("web", listen, group, List.of(), List.of(), false, Optional.empty())), settings);
     }
 
-    /** Returns a configuration with ten targets. The first targets use the ports in {@code first}. */
+    /** Returns a configuration with ten targets. Target n has port n, unless {@code first} gives the n-th port. */
     private static Desired ten(Settings settings, int... first) {
         return desired(
                 settings,
@@ -231,7 +233,7 @@ class StateStoreTest {
         "boot-1, /etc/weir/other.edn, false, false",
         "boot-1, '', false, false"
     })
-    void stored_drains_are_discarded_only_if_both_data_path_and_config_file_change_without_a_reboot(
+    void saved_drains_are_discarded_if_a_new_data_path_uses_another_config_file_in_the_same_boot(
             String boot, String file, boolean isAdopted, boolean isKept) {
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 
@@ -241,7 +243,7 @@ class StateStoreTest {
     }
 
     @Test
-    void a_state_file_of_version_1_is_unchanged_by_parsing_and_writing() {
+    void parsing_and_rewriting_a_state_file_in_format_version_1_gives_the_same_text() {
         StateLines format = new StateLines(500, 49_500);
         StoredState state = StoredState.empty();
         List<String> lines = VERSION_1.lines().toList();
@@ -255,7 +257,7 @@ class StateStoreTest {
     }
 
     @Test
-    void a_file_of_version_1_is_restored_completely() throws IOException {
+    void a_state_file_in_format_version_1_is_restored_completely() throws IOException {
         Files.createDirectories(decisions().getParent());
         Files.writeString(decisions(), VERSION_1);
 

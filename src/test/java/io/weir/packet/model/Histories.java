@@ -33,7 +33,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 
-/** Generates random configurations, and random packets that are likely to belong to the same flows. */
+/** Generates random configurations and packets. The packets use few addresses, so that many of them share a flow. */
 final class Histories {
 
     private static final Role[] CLIENTS = {
@@ -81,7 +81,7 @@ final class Histories {
         this.portsApart = chance(50) ? 100 : 0;
     }
 
-    /** Returns a random non-empty subset. With fewer hosts to choose from, more packets belong to the same flow. */
+    /** Returns a random non-empty subset. Using only a few hosts makes random packets more likely to share a flow. */
     private <T> List<T> some(T[] of) {
         List<T> shuffled = new ArrayList<>(List.of(of));
         Collections.shuffle(shuffled, random);
@@ -193,16 +193,16 @@ final class Histories {
                 vip.isPresent());
     }
 
-    /** Returns a random pause in seconds, up to five minutes. It never equals a timeout exactly. */
+    /** Returns a random pause in seconds, up to five minutes. The extra 2 ms keep it from equalling a timeout. */
     double pause() {
         int[] halves = {1, 1, 2, 3, 4, 10, 21, 22, 60, 61, 62, 118, 122, 602};
         return halves[random.nextInt(halves.length)] * 0.5 + 0.002;
     }
 
     /**
-     * Returns a random flow age in milliseconds, but never exactly one second. A target's RST in a flow's first second
-     * counts as a failure. At exactly one second, the kernel and the model could disagree about that, because only the
-     * kernel's clock keeps running during the test.
+     * Returns a random flow age in milliseconds, but never exactly one second. One second is a threshold: a target's
+     * RST before that age counts as a failure. The kernel's clock keeps running during the test and the model's does
+     * not, so the two could disagree at the threshold.
      */
     private int age() {
         int seconds = random.nextInt(20);
@@ -236,9 +236,9 @@ final class Histories {
     enum What {
         CARRIES,
         ENDED,
-        /** A second peer reports that it now forwards the flow. */
+        /** A second peer reports that it has also started to forward the same flow. */
         SHARED,
-        /** The peer died, and this node takes over the flow. */
+        /** The peer that forwarded the flow has died, and this node takes the flow over. */
         LEFT
     }
 
@@ -353,7 +353,10 @@ final class Histories {
         return new Arrival(fromTargets, side(packet, fromTargets), mutated(packet.frame()));
     }
 
-    /** The interface where the packet arrives. Sometimes a host on the clients' side pretends to be a target. */
+    /**
+     * Returns the side of the balancer on which a packet arrives. A target's packet sometimes arrives on the clients'
+     * side, to simulate a forged packet.
+     */
     private Side side(Packet packet, boolean fromTargets) {
         if (!fromTargets || chance(8)) {
             return Side.CLIENTS;
@@ -386,7 +389,10 @@ final class Histories {
         return packet.withExtensions(headers);
     }
 
-    /** Returns an ICMP error that quotes an earlier packet. It comes from a router or that packet's destination. */
+    /**
+     * Returns an ICMP error that quotes an earlier packet. The error's sender is either a router or the destination of
+     * the quoted packet.
+     */
     private Arrival error() {
         byte[] frame = left.get(random.nextInt(left.size()));
         Reading quoted = new Reading(frame);

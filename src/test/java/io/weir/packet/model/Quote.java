@@ -50,7 +50,7 @@ final class Quote {
         return destination;
     }
 
-    /** Returns the lookup key of the quoted packet with its source and destination swapped. */
+    /** Returns the flow key that a reply to the packet quoted in the ICMP error would have. */
     Key answer() {
         return new Key(destination, packet.frame.u16(transport + 2), source, packet.frame.u16(transport), protocol);
     }
