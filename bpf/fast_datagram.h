@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP fast path for the datagrams of a :per-datagram listener; see open_datagram.h. Such a datagram has no
- * confirmed flow, so this path saves the cache misses of looking for one.
+ * The XDP fast path for a :per-datagram listener, which picks a target for each UDP datagram; see open_datagram.h.
+ * These datagrams belong to no established flow, so this path skips the flow lookup and its cache misses.
  *
- * A client's socket may still have a confirmed flow from before :per-datagram was enabled on the listener. In full NAT
- * and direct server return, that flow gets no more packets and times out. In NAT, the target's replies would keep that
- * flow alive, so the slow path must end it.
+ * A client's socket may still have an old flow from before :per-datagram was enabled. In full NAT and direct server
+ * return, the old flow gets no more packets and times out. In NAT, the target's replies would keep the old flow alive,
+ * so the slow path must end it.
  */
 #ifndef WEIR_FAST_DATAGRAM_H
 #define WEIR_FAST_DATAGRAM_H
@@ -13,12 +13,15 @@
 #include "fast_handshake.h"
 
 /*
- * How often per second a datagram takes the slow path, for each pair of client socket and target. The slow path renews
- * the pair's flow record, and ends any confirmed flow that the socket had before :per-datagram was enabled.
+ * How many datagrams per second leave the fast path, for each pair of client socket and target. The slow path then
+ * renews the pair's flow record. It also ends any old flow that the socket had before :per-datagram was enabled.
  */
 #define RENEWALS_A_SECOND 4
 
-/* Packs the fields that is_up_to_date() compares into one word. Separate copies would exceed the stack limit. */
+/*
+ * Packs the flow's fields that is_up_to_date() compares into a single word. Keeping a separate copy of each field would
+ * exceed the BPF stack limit.
+ */
 static __always_inline __u64 record_summary(const struct flow *flow)
 {
 	__u64 summary = (__u64)flow_proxy(flow) << 32 | (__u32)flow->target << 16 | flow->mode << 8 |
@@ -29,9 +32,9 @@ static __always_inline __u64 record_summary(const struct flow *flow)
 }
 
 /*
- * Looks up the stored flow record for a datagram. The entry holds the record that the datagram would create, and is
- * overwritten with the stored one. Returns false, for the slow path, if the stored record is missing, differs or is due
- * for renewal.
+ * Looks up the stored flow record for a datagram. On input, "entry" holds the record that the datagram would create. On
+ * output, it holds the stored record. Returns false if the stored record is missing, differs from the input or is due
+ * for renewal. The datagram must then take the slow path.
  */
 __noinline bool read_datagram_record(struct flow_entry *entry)
 {
@@ -49,8 +52,9 @@ __noinline bool read_datagram_record(struct flow_entry *entry)
 }
 
 /*
- * Returns the index of a datagram's target, or -1 if the slow path must decide. Sets *turn to the round robin counter
- * that chose the target. Fragments and persistent routes need the packet's hash instead, and take the slow path.
+ * Returns the index of a datagram's target, or -1 if the slow path must choose it. Sets *turn to the round robin
+ * counter that was used. Fragments and routes with session persistence take the slow path, because their target is
+ * chosen by a hash instead of round robin.
  */
 static __always_inline int select_datagram_target(const struct packet *packet, const struct service *service,
 						  __u64 **turn)
@@ -86,7 +90,7 @@ static __always_inline void locate_datagram_record(struct flow_entry *entry, con
 	entry->flow.family = packet->family;
 }
 
-/* Returns a verdict or an enum fast_result. */
+/* Forwards a datagram on the fast path. Returns an XDP verdict, or an enum fast_result such as SLOW_PATH. */
 static __always_inline int send_datagram(hook_context *context, const struct packet *packet, struct scratch *scratch,
 					 const struct service *service, const struct settings *settings)
 {
@@ -128,8 +132,8 @@ static __always_inline int send_datagram(hook_context *context, const struct pac
 }
 
 /*
- * Handles the common case of listener_find(): a listener for exactly this VIP and port. If the result is NULL, another
- * kind of listener may still match.
+ * Looks up a listener for exactly this VIP and port, which is the common case of listener_find(). If the result is
+ * NULL, another kind of listener may still match.
  */
 static __always_inline const struct service *listener_of_vip(const struct packet *packet,
 							     const struct settings *settings)
@@ -143,8 +147,9 @@ static __always_inline const struct service *listener_of_vip(const struct packet
 }
 
 /*
- * Returns a verdict or an enum fast_result. The family is a compile-time constant. The packet is a local variable that
- * the compiler can keep in registers. Global functions need a pointer to memory, so they get a copy in scratch->packet.
+ * Returns an XDP verdict or an enum fast_result. "family" is a compile-time constant. The parsed packet is a local
+ * variable, so that the compiler can keep it in registers. Global BPF functions need a pointer to memory, so the packet
+ * is copied to scratch->packet before they are called.
  */
 static __always_inline int forward_datagram(hook_context *context, struct scratch *scratch, enum family family)
 {
@@ -169,11 +174,11 @@ static __always_inline int forward_datagram(hook_context *context, struct scratc
 	if ((service->flags & SERVICE_ACCESS && is_denied(&scratch->packet, (struct service *)service)) ||
 	    bypasses_listener(context, &scratch->packet, service))
 		return SLOW_PATH;
-	/* For IPv6, pass the copy in scratch->packet. The local variable's addresses would spill to the stack. */
+	/* IPv6 uses the copy in scratch->packet, because the local variable's addresses would spill to the stack. */
 	return send_datagram(context, family == FAMILY_V4 ? &packet : &scratch->packet, scratch, service, settings);
 }
 
-/* Each family has its own function, because one function for both would exceed the stack limit. */
+/* Each address family has its own function, because one function for both would exceed the BPF stack limit. */
 __noinline int forward_datagram_v4(hook_context *context, struct scratch *scratch)
 {
 	return forward_datagram(context, scratch, FAMILY_V4);

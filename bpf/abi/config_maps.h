@@ -190,8 +190,8 @@ struct {
 } settings SEC(".maps");
 
 /*
- * For direct server return: the MAC addresses of a VIP's backend servers on other hosts. A VIP is listed only if this
- * host also runs one of its backend servers. See is_for_own_server() in endpoint.h. Writer: user space.
+ * For direct server return: the MAC addresses of remote backend servers, for each VIP. A VIP has entries only if one of
+ * its backend servers runs on this host. See is_for_own_server() in endpoint.h. Written by user space.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);

@@ -26,8 +26,8 @@ static __always_inline void count_half_open(__u32 target, __s64 by)
 	struct target_counters *counters = counters_of(target);
 
 	/*
-	 * Add atomically: user space can run a BPF program that calls this function, and a packet can interrupt that
-	 * program on the same CPU.
+	 * The addition must be atomic even though the counter is per CPU. User space can run a BPF program that calls
+	 * this function, and a packet can interrupt that program on the same CPU.
 	 */
 	if (counters)
 		__sync_fetch_and_add(&counters->half_open, by);

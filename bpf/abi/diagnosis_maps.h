@@ -6,7 +6,8 @@
 #include "abi/maps.h"
 
 /*
- * The number of failed connections. Writer: data path; user space deletes the entries of removed proxies and targets.
+ * Counts failed connections by proxy, target and kind of failure. The data path writes this map. User space deletes the
+ * entries of removed proxies and targets.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_PERCPU_HASH);
@@ -76,9 +77,9 @@ struct {
 } trace_filters SEC(".maps");
 
 /*
- * The input and output of "weir explain". User space writes the question, and the program weir_explain writes the
- * answer. weir_explain has its own scratch map, because a packet may interrupt the program and overwrite the per-CPU
- * scratch map.
+ * The input and output of "weir explain". User space writes the query, and the BPF program weir_explain writes the
+ * answer. weir_explain has a scratch map of its own, because a packet may interrupt the program and overwrite the
+ * shared per-CPU scratch map.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The structs for target selection, other than selection by hash: loads, access lists, persistence and retries. See
- * abi.h for the layout rules.
+ * The structs that target selection uses besides the hash tables: connection counts, access lists, session persistence
+ * and SYN retries. See abi.h for the layout rules.
  */
 #ifndef WEIR_ABI_POOL_H
 #define WEIR_ABI_POOL_H
@@ -18,7 +18,7 @@ struct load {
 	__s32 active;	  /* the number of open connections, see is_open() in flow/state.h */
 	__u32 limit;	  /* the target's :max-connections, written by user space; 0: no limit */
 	__u32 second;	  /* the time of the last SYN, in seconds */
-	/* Counts incomplete handshakes. [0]: those that began during "second". [1]: those of the second before. */
+	/* Counts incomplete handshakes by start time: [0] in the second of the last SYN, [1] one second earlier. */
 	__s32 pending[2];
 	__u32 pad[11];
 };
@@ -61,7 +61,7 @@ struct persistence {
 	__u16 family;  /* the server's address family, or 0 if an operator has cleared the entry */
 	__u32 since;   /* when the client's latest connection began, or when an operator cleared the entry */
 	__u32 expires;
-	__u32 changed; /* the time of the last change on this node, used for replication */
+	__u32 changed; /* when this node last changed the entry; used for replication */
 };
 WEIR_ASSERT_SIZE(struct persistence, 32);
 

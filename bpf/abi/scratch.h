@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The pipeline's state for the current packet. It is kept in a per-CPU map, because the stack has only 512 bytes. */
+/* The state of the packet that is being processed. It is in a per-CPU map, as the BPF stack has only 512 bytes. */
 #ifndef WEIR_ABI_SCRATCH_H
 #define WEIR_ABI_SCRATCH_H
 
@@ -25,7 +25,7 @@ struct packet {
 	__u8 flags;	       /* enum packet_flag */
 	__u8 tcp_flags;
 	__u8 ttl;	       /* the IPv4 TTL or the IPv6 hop limit */
-	/* true at the egress hook. There the packet is already routed, and Weir translates only replies */
+	/* true at the egress hook, where packets are already routed and Weir translates only replies */
 	__u8 egress;
 	__u8 transport_length; /* the length of the transport header, if parse_any() has read it */
 	__u16 gso_size;	       /* with PACKET_GSO: the payload size of each segment */
@@ -48,8 +48,8 @@ struct flow_entry {
 	struct flow_home home;
 	__s32 id;	 /* the likely id of the flow's record in the flow table; lookups try this id first */
 	/*
-	 * The states that this client's records may be in, as one bit per enum flow_state. A lookup for any other state
-	 * fails at once, without searching the table.
+	 * A bit mask of the states (enum flow_state) that this client's flow records may be in. A lookup of a record in
+	 * any other state fails at once, without searching the table.
 	 */
 	__u16 states;
 	__u16 direction; /* the enum direction of the packet that the key was built from */
@@ -75,15 +75,16 @@ struct rewrite {
 	struct end_rewrite source;
 	struct end_rewrite destination;
 	struct hop hop;
-	__u32 sequence_offset; /* sequence_offset, target, scales, mode and tunnel are copied from struct flow */
+	__u32 sequence_offset; /* this field and the next four are copied from struct flow */
 	__u16 target;
 	__u8 scales;
 	__u8 mode;
 	struct tunnel tunnel;
 	__u32 proxy;
-	__u32 direction;       /* enum direction */
+	__u32 direction;       /* a value of enum direction */
 	/*
-	 * the length of the inserted PROXY header; TCP sequence numbers shift by this much, see mode/proxy_protocol.h
+	 * the length of the PROXY header that Weir inserted, by which TCP sequence numbers are shifted; see
+	 * mode/proxy_protocol.h
 	 */
 	__u32 header_shift;
 };
@@ -98,14 +99,14 @@ struct quote {
 };
 WEIR_ASSERT_SIZE(struct quote, 48);
 
-/* The Maglev table of a new flow's group, and the flow's slot in that table. */
+/* The Maglev table of the target group that a new flow goes to, and the flow's slot in that table. */
 struct choice {
 	struct group slice;
 	__u32 slot; /* the slot's index in the Maglev table, which starts at slice.offset */
 	__u32 group;
-	__u16 is_by_client; /* the slot was chosen by the client's address alone */
+	__u16 is_by_client; /* true if the Maglev slot was chosen by hashing only the client's address */
 	__u16 has_turn;	    /* true if the round robin counter chose the slot, see select/pool.h */
-	/* the client's key in the cache "first_choices"; 0 unless the client still needs a session persistence entry */
+	/* the client's key in the "first_choices" cache; 0 unless a session persistence entry is yet to be created */
 	__u32 client;
 };
 WEIR_ASSERT_SIZE(struct choice, 24);
@@ -116,22 +117,22 @@ struct scratch {
 	struct rewrite rewrite;
 	/* the first 8 bytes (client, state and flags) of the packet's flow record, as they were at the lookup */
 	__u64 word;
-	/* the id of the packet's flow if that flow is confirmed (established, closing or silent); otherwise NO_FLOW */
+	/* the id of the packet's flow if the flow has completed its handshake; otherwise NO_FLOW */
 	__s32 id;
 	union {
 		/*
-		 * Why the packet is refused (enum reason). With STEP_RESELECT, the reason applies only if no other
-		 * target can take the flow.
+		 * Why the packet is refused (enum reason). If the next step is STEP_RESELECT (choose another target),
+		 * the packet is refused only if no other target can take the flow.
 		 */
 		__u16 reason;
-		/* enum reason, set with STEP_SEND: why the packet cannot be redirected straight to its next hop */
+		/* set with STEP_SEND: why the packet cannot be redirected straight to its next hop (enum reason) */
 		__u16 obstacle;
 	};
 	__u8 may_be_request;	  /* judging by its destination, the packet may come from a client */
 	__u8 may_be_reply;	  /* judging by its source port, the packet may come from a target */
 	struct service service;	  /* a copy of the listener for which a new flow is being opened */
 	struct choice choice;
-	/* a second working copy for when "entry" is in use, e.g. for a shadow (a replica of a peer's flow) */
+	/* a second copy of a flow, for use while "entry" is occupied, e.g. to read a replica of a peer's flow */
 	struct flow_entry shadow;
 	struct quote quote;
 	struct port_choice ports;

@@ -15,8 +15,9 @@
 
 #define LEASE_SECONDS 6 /* added to an entry's timeout, so that it lasts until the next flow scan renews it */
 /*
- * A larger flow table takes longer to scan, so entries are renewed less often. An entry's timeout therefore grows by
- * one second for every LEASE_BUCKETS buckets of the flow table. Scanning that many takes less than a second.
+ * Session persistence entries are renewed by the periodic scan of the flow table, which takes longer for a larger
+ * table. To allow for that, an entry's timeout is extended by one second for every LEASE_BUCKETS buckets of the table.
+ * Scanning LEASE_BUCKETS buckets takes less than a second.
  */
 #define LEASE_BUCKETS 50000
 
@@ -67,11 +68,10 @@ __noinline int persistence_note(__u32 id)
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
 		/*
-		 * Extend the entry if it names this flow's server.
+		 * Extend the lifetime of the persistence entry if it already points to this flow's server.
 		 *
-		 * An entry that the operator has cleared stays in the table with family 0. A flow that began before the
-		 * clearing extends that cleared entry too. Otherwise the cleared entry would expire, and the old flow
-		 * would bind the client to its old server again.
+		 * Also extend an entry that the operator cleared (family 0) after this flow began. If the cleared entry
+		 * expired, this old flow would create a new one, and so bind the client to its old server again.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

@@ -6,8 +6,8 @@
  *
  * A flow that may be affected is marked in flow.probes. Once the flow is idle, the expiry timer asks user space to send
  * an empty segment to both endpoints, because a BPF timer cannot send packets. An endpoint without a socket answers
- * with an RST, which closes the flow like any other RST. deleted.h uses the same probes. The guard probes of
- * mode/proxy_guard.h are unrelated: they replace a client's packet, and keep no state here.
+ * with an RST, which closes the flow like any other RST. deleted.h also sends endpoint probes. The probes in
+ * mode/proxy_guard.h are a separate mechanism, and do not use flow.probes.
  */
 #ifndef WEIR_FLOW_PROBE_H
 #define WEIR_FLOW_PROBE_H
@@ -25,8 +25,9 @@ static __always_inline void probe_inherited(struct flow *flow)
 
 /*
  * Schedules new keepalive probes if the flow was taken over from a peer. Call this function when one endpoint sends a
- * FIN or an RST. The other endpoint may have sent its own FIN earlier, through the peer. Earlier probes could not
- * reveal the missed FIN, because a half-closed connection still answers probes.
+ * FIN or an RST. The connection may now be fully closed, because the other endpoint may have sent its FIN through the
+ * peer before the takeover. The earlier probes could not detect that FIN, because a half-closed connection still
+ * answers probes.
  */
 static __always_inline void probe_again_if_inherited(struct flow *flow)
 {

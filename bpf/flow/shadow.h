@@ -11,8 +11,8 @@
 #include "select/listener.h"
 
 /*
- * Whether the flow's listener accepts several ports. Such a listener forwards a packet to the port that the client
- * connected to. The exception is a target with a configured port, which gets all packets on that port.
+ * Whether the flow's listener accepts several ports. If so, packets keep their destination port when they are
+ * forwarded, unless the target is configured with a port of its own.
  */
 static __always_inline bool listener_keeps_port(const struct flow_entry *entry)
 {
@@ -67,8 +67,8 @@ __noinline bool shadow_resolve_target(struct flow_entry *entry)
 }
 
 /*
- * A quick check before looking up a shadow (a replica of a peer's flow). Returns false if the table certainly has no
- * shadow for the entry's client, for example because this node stores no shadows at all.
+ * A quick check before the lookup of a shadow (a replica of a peer's flow). Returns false if the flow table certainly
+ * has no shadow for the client in "entry", for example because this node stores no shadows at all.
  */
 static __always_inline bool may_have_shadow(const struct flow_entry *entry)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The functions that a hook (XDP or TC) supplies to the pipeline. hook/xdp.h defines all of them, for programs that
- * define HOOK_XDP in their first line. hook/tc.h defines those that all TC programs share. The functions under
- * "Program-specific functions" below are defined by each TC program.
+ * Declares the functions whose implementation depends on the hook (XDP or TC). hook/xdp.h defines all of them for XDP
+ * programs, which define HOOK_XDP in their first line. For TC programs, hook/tc.h defines the shared functions, and
+ * each program defines those listed under "Program-specific functions" below.
  */
 #ifndef WEIR_HOOK_HOOK_H
 #define WEIR_HOOK_HOOK_H
@@ -22,21 +22,22 @@ typedef struct __sk_buff hook_context;
 /* The length of the whole frame, even if it spans several buffers. */
 static __always_inline __u32 hook_length(hook_context *context);
 
-/* Whether the kernel has routed the packet already. */
+/* Whether the program runs at the egress hook, where the kernel has already routed the packet. */
 static __always_inline bool hook_is_egress(const struct packet *packet);
 
 /*
- * Whether the NIC may have stripped a VLAN tag that this hook cannot see. Then the packet may belong to a VLAN device.
+ * Whether the NIC may have stripped a VLAN tag without the current hook being able to see the tag. If so, the packet
+ * looks untagged but may belong to a VLAN device.
  */
 static __always_inline bool hook_may_miss_vlan(const struct packet *packet);
 
 /*
- * Whether this hook cannot send the packet to this next hop, and must leave the packet to the TC program. The TC
- * program processes the packet again from the start, so the caller must then leave the flow record unchanged.
+ * Whether the current hook is unable to send the packet to "hop", so that the TC program must send it instead. If so,
+ * the caller must not change the flow record, because the TC program processes the packet again from the start.
  */
 static __always_inline bool must_defer_to_tc(const struct packet *packet, const struct hop *hop);
 
-/* Whether this hook can send the PROXY header. */
+/* Whether the current hook (XDP or TC) can send a PROXY protocol header to the target. */
 static __always_inline bool hook_sends_headers(void);
 
 /*
@@ -66,7 +67,7 @@ static __always_inline bool hook_make_room(hook_context *context, struct tunnel 
 static __always_inline bool hook_replace_ip_header(hook_context *context, const struct packet *packet,
 						   __u32 extension_bytes);
 
-/* The following functions are the last steps of balance(). */
+/* The following functions are the last steps of the packet pipeline, balance(). */
 
 /*
  * Handles a packet of a flow whose target has not yet acknowledged the PROXY header. The TC version is in
@@ -89,8 +90,8 @@ static __always_inline int hook_send(hook_context *context, struct scratch *scra
 /* Program-specific functions. */
 
 /*
- * Parses the packet into scratch->packet, and returns the next step. For TCP and UDP that is the lookup of the packet's
- * flow, STEP_FIND_CONFIRMED.
+ * Parses the packet into scratch->packet, and returns the next step of the pipeline. For TCP and UDP, the next step is
+ * STEP_FIND_CONFIRMED, which looks up the packet's flow.
  */
 static __always_inline enum step hook_parse(hook_context *context, struct scratch *scratch, bool egress);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Keeps a client from opening a second connection through a flow whose PROXY header was already delivered. The second
- * connection would get no PROXY header from Weir, so the client could send a forged one as its first bytes.
+ * Prevents forged PROXY headers. Weir sends only one PROXY header for each flow. If a client could open a second
+ * connection to the target through the same flow, the target would accept the client's first bytes as the PROXY header.
  *
  * A target with SYN cookies opens a connection for any ACK with a valid cookie, unless it already has a socket for
  * these ports. So once the target has closed its socket, the client could reuse the first connection's cookie. Linux
@@ -9,11 +9,11 @@
  * client shifts its sequence and acknowledgment numbers by the same amount. Instead, a client's packet is forwarded
  * only while the target is certain to still have its socket:
  *
- *   after this event                 the socket may be gone    the client's packets that are blocked
- *   an RST                           at once                   all but RSTs, until the target sends again a second later
- *   both FINs, the client's first    at once (LAST-ACK)        those with data
- *   the target's FIN                 in a minute (FIN-WAIT-2)  all but RSTs and empty FINs, until the cookie has expired
- *   a takeover from a peer           at any time               all but RSTs, until the target has had time to answer
+ *  after this event                 the socket may be gone    the client's packets that are blocked
+ *  an RST                           at once                   all but RSTs, until the target sends again a second later
+ *  both FINs, the client's first    at once (LAST-ACK)        those with data
+ *  the target's FIN                 in a minute (FIN-WAIT-2)  all but RSTs and empty FINs, until the cookie has expired
+ *  a takeover from a peer           at any time               all but RSTs, until the target has had time to answer
  *
  * A blocked packet is replaced with a guard probe. This is an empty SYN-ACK, which the target answers with an ACK or an
  * RST (proxy/segment.h). So a connection survives a forged RST, and a client whose target has closed still gets its
@@ -31,12 +31,12 @@
 #define FIN_WAIT_SECONDS 55 /* shorter than both Linux's TIME-WAIT and its default net.ipv4.tcp_fin_timeout */
 
 /*
- * After this node takes over a peer's flow, it waits at most 1/10 of a second for the target to answer a guard probe.
- * The wait is short because the answer may be routed to another node and never arrive here.
+ * When this node takes over a peer's flow, it probes whether the target still has the connection. It waits at most 1/10
+ * of a second for the answer, because the answer may be routed to another node and never arrive here.
  */
 #define GUARD_TIMEOUT_DIVISOR 10
 
-/* Once a flow with a PROXY header is confirmed (its handshake is complete), flow.answered holds these bits. */
+/* The bits of the field flow.answered, for a flow that has a PROXY header and has completed its handshake. */
 #define GUARD_FIN_AGE 0x7f /* the flow's age in seconds at the target's FIN, plus 1; 0 if unknown */
 #define GUARD_FIN_TRUSTED 0x80 /* FLOW_CLOSED_BY_TARGET can be relied on; see guard_note_client_fin() */
 
@@ -49,16 +49,16 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * FLOW_GUEST_CLOSING: the target has sent a FIN, but the flow was never confirmed, because the table was full.
-	 * Only confirmed flows have GUARD_* bits.
+	 * FLOW_GUEST_CLOSING means that the target has sent a FIN, and that the flow is still stored as half open
+	 * because the table was full. A half-open flow has no GUARD_* bits, so it needs this simpler test.
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
 	/*
-	 * FLOW_REOPENING means that the client has sent a new SYN from the same port. That SYN ends the target's
-	 * TIME-WAIT, so the socket may be gone in this case too.
+	 * FLOW_REOPENING means that the client has sent a new SYN from the same port. A new SYN ends the target's
+	 * TIME-WAIT state, so the target's old socket may be gone.
 	 */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
@@ -68,8 +68,8 @@ static __always_inline bool may_be_closed(const struct flow *flow, bool has_data
 }
 
 /*
- * Whether a client's packet could open a new connection at the target. This function has no side effects. So the XDP
- * program can call it and still leave the packet to the TC program afterwards.
+ * Whether a client's packet could open a new connection at the target. This function has no side effects, so the XDP
+ * program may call it even for a packet that the TC program will process again.
  */
 __noinline bool may_open_connection(hook_context *context, struct packet *packet, struct flow *flow)
 {
@@ -89,8 +89,7 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
  * Records a client's FIN. Call this function before the FIN is applied to the flow.
  *
  * The data path sets FLOW_CLOSED_BY_TARGET once the target has both sent its FIN and acknowledged the client's FIN.
- * GUARD_FIN_TRUSTED means that the checks in this file can rely on FLOW_CLOSED_BY_TARGET. This function sets
- * GUARD_FIN_TRUSTED in either of two cases:
+ * That flag is not always reliable. This function marks it as reliable (GUARD_FIN_TRUSTED) in either of two cases:
  * - All of the client's FINs had the same sequence number, and the flow is not SYN-proxied (spliced).
  * - The target sent its FIN first.
  */
@@ -123,9 +122,9 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 }
 
 /*
- * Whether the client's packets must still be blocked for a shadow (a replica of a peer's flow). The connection may have
- * closed, and the peer may have died before it could report that. So the target first gets time to answer a guard
- * probe. The first call starts the wait.
+ * Whether this node must still block the client's packets of a flow replicated from a peer. The connection may have
+ * closed without this node's knowledge, if the peer died before reporting it. So this node first probes whether the
+ * target still has the connection, and briefly waits for the answer. The first call starts the wait.
  */
 static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const struct settings *settings)
 {
@@ -136,8 +135,8 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Any nonzero value in flow->answered marks the probe as sent. But may_be_closed() reads the same field as the
-	 * flow's age at the target's FIN (GUARD_FIN_AGE). So use 1, which encodes the lowest age.
+	 * Mark the probe as sent by making flow->answered nonzero. The value must be 1, because may_be_closed() also
+	 * reads this field as the flow's age at the target's FIN (GUARD_FIN_AGE), and 1 encodes the lowest age.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();
@@ -146,9 +145,10 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 }
 
 /*
- * Like may_open_connection(), but for the unconfirmed flow in scratch->entry. That flow is either a replica of a peer's
- * flow (FLOW_SHADOWED), or it found the table full (FLOW_GUEST). For FLOW_GUEST, this function also records the
- * client's FIN or RST, which no other code does in that state.
+ * Whether a client's packet must be blocked because it could open a new connection at the target. This function handles
+ * the flow in scratch->entry in two states: FLOW_SHADOWED (a replica of a peer's flow) and FLOW_GUEST (kept half open
+ * because the table was full). For FLOW_GUEST it also records the client's FIN or RST, because no other code does so in
+ * that state.
  */
 __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch)
 {

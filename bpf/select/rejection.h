@@ -14,8 +14,8 @@ static __always_inline bool is_always_answered(enum reason reason)
 /*
  * Whether a packet that is dropped for this reason is answered with an RST or an ICMP error.
  *
- * A flow that was replicated from a peer may use a target that this node does not know yet. That connection may still
- * be valid, so its packets get no answer as long as the target group has other targets.
+ * A flow that was replicated from a peer may use a target that this node does not know yet. An error could end a valid
+ * connection, so that flow's packets get an error only if the target group has no other targets.
  */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {
@@ -26,8 +26,8 @@ __noinline bool is_rejected(struct packet *packet, enum reason reason)
 	if (is_always_answered(reason))
 		return true;
 	/*
-	 * For these three reasons, always answer a client on a loopback address. A client that connects to "localhost"
-	 * may try ::1 first. It falls back to 127.0.0.1 only after it has received an error.
+	 * Always send an error to a loopback client that is dropped for one of the reasons below. A client that
+	 * connects to "localhost" may try ::1 first, and falls back to 127.0.0.1 only after it has received an error.
 	 */
 	if (packet &&
 	    (reason == REASON_NO_TARGET_OF_FAMILY || reason == REASON_DENIED || reason == REASON_OWN_CLIENT) &&

@@ -15,7 +15,7 @@ public enum Reason {
         PASSED,
         PASSED_REWRITTEN,
         DROPPED,
-        /** Consumed by the data path, which answers the client itself until the TLS server name selects a target. */
+        /** The data path consumed the packet. It answers the client itself until the TLS SNI selects a target. */
         TAKEN;
 
         /** Returns the verdict's name as shown in metrics and {@code weir status}. */

@@ -13,8 +13,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Compares the time per packet of this tree with that of another checkout. A shared machine changes its speed within
- * seconds, which hides small differences between separate runs. So both data paths run in one process, in short turns.
+ * Compares the time per packet of two builds of Weir: this source tree and a second git checkout. The speed of a shared
+ * machine varies within seconds, which would hide small differences between separate runs. So one process measures both
+ * builds, and alternates between them every few milliseconds.
  *
  * <p>The time also depends on where the kernel happens to place a node's programs and maps, by up to 15 %. So the
  * nodes are started several times, and each start counts as one sample.
@@ -37,7 +38,10 @@ record DataPaths(Checkout own, Checkout other) implements Part {
         double on(DrivenNode node) throws Exception;
     }
 
-    /** The result of starting both nodes once: each node's median time, and the median of their ratios per turn. */
+    /**
+     * One sample of the comparison between two builds of Weir, which are measured alternately. It holds each build's
+     * median time per packet, and the median ratio of the two times.
+     */
     private record Start(double own, double other, double ratio) {}
 
     @Override
@@ -68,7 +72,7 @@ record DataPaths(Checkout own, Checkout other) implements Part {
                 DrivenNode first = new DrivenNode(ownFirst ? own : other, mode, driver, 1);
                 DrivenNode second = new DrivenNode(ownFirst ? other : own, mode, driver, 2)) {
             Pair pair = ownFirst ? new Pair(first, second, starts) : new Pair(second, first, starts);
-            // Pin a separate thread to the CPU, so that nodes that start later do not inherit the CPU affinity.
+            // Pin a new thread to one CPU. If this thread were pinned, nodes started later would inherit its affinity.
             NetworkNamespace.run(Path.of("/proc/self/ns/net"), () -> {
                 Core.of(Runtime.getRuntime().availableProcessors() - 1).pin();
                 measure(pair, driver, mode, Addresses.V4);

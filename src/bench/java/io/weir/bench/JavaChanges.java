@@ -12,9 +12,8 @@ import java.util.StringJoiner;
 import java.util.function.IntConsumer;
 
 /**
- * Defines the measured changes to the configuration {@link LargeConfig#large}. This class is also a program that
- * applies those changes through the Java API. The program also runs with the libraries of earlier releases, so this
- * class may use only the public Java API.
+ * Defines the configuration changes that the benchmark applies to {@link LargeConfig#large}. The main method applies
+ * them through the Java API. This class may use only the public API, because it is also run against earlier releases.
  */
 final class JavaChanges {
 

@@ -31,7 +31,7 @@ final class WeirProcess implements AutoCloseable {
         this(Checkout.OWN, namespace, name, proxies, settings);
     }
 
-    /** Starts the Weir of another checkout. */
+    /** Starts Weir from the given git checkout, for example to compare an earlier version. */
     WeirProcess(Checkout checkout, Path namespace, String name, String proxies, String settings) {
         this.checkout = checkout;
         this.namespace = namespace;
@@ -55,7 +55,7 @@ final class WeirProcess implements AutoCloseable {
         this.startSeconds = (System.nanoTime() - start) / 1e9;
     }
 
-    /** Returns a bpffs directory that a later run removes if this run leaves it behind. */
+    /** Returns a bpffs directory for pinning. If this benchmark run leaves it behind, a later run removes it. */
     static Path pinPath(String name) {
         return Path.of("/sys/fs/bpf", Leftovers.ownName(Bench.NAME) + "-" + name);
     }

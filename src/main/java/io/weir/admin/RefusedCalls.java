@@ -55,7 +55,6 @@ public final class RefusedCalls {
         this(System::nanoTime, LOG::warn);
     }
 
-    /** @param nanos supplies the current time in nanoseconds */
     RefusedCalls(LongSupplier nanos, Consumer<String> log) {
         this.log = log;
         for (Reason reason : Reason.values()) {

@@ -68,7 +68,7 @@ public interface CommandServices {
     /** Whether a node with these settings would start from a stored configuration revision instead of its file. */
     boolean hasStoredRevision(Settings settings);
 
-    /** Returns the configuration to run: the stored revision if {@code :revisions} is enabled, else {@code own}. */
+    /** Returns the configuration to run: the stored revision with {@code :revisions}, else the file's ({@code own}). */
     Desired served(Desired own, Path file);
 
     /**

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Chooses the addresses at which to look for unreachable peers, and logs a warning if no seed answers. */
+/** Chooses the addresses at which to look for unreachable peers, and logs a warning if no seed node answers. */
 final class PeerSearch {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerSearch.class);

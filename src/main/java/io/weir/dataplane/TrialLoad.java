@@ -16,19 +16,19 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The result of test-loading the programs that a configuration needs, with one message for each program that the kernel
- * refuses. The test uses its own maps, and attaches and pins nothing.
+ * The result of a trial load of the BPF programs that a configuration needs. It has one message for each program that
+ * the kernel refuses. A trial load uses its own maps, and does not attach or pin anything.
  *
  * @param stoppers refusals that prevent the node from starting
  * @param losses refusals that only disable a feature
  */
 public record TrialLoad(List<String> stoppers, List<String> losses) {
 
-    /** The test uses the smallest flow table, because the table's size does not matter to the verifier. */
+    /** A trial load uses the smallest flow table, because the table's size does not matter to the BPF verifier. */
     private static final Sizes SMALLEST = new Sizes(1);
 
     /**
-     * Loads the programs as a test. The result is empty if this user may not load BPF programs.
+     * Loads the BPF programs as a trial. The result has no messages if this user may not load BPF programs.
      *
      * @throws io.weir.engine.DataplaneException if loading fails for a reason such as lack of memory
      */
@@ -69,7 +69,7 @@ public record TrialLoad(List<String> stoppers, List<String> losses) {
         return new TrialLoad(List.copyOf(stoppers), List.copyOf(losses));
     }
 
-    /** Lists each distinct error once, because a kernel that is too old gives the same error for every program. */
+    /** Returns the kernel's errors for these programs, without duplicates: an old kernel refuses all of them alike. */
     private static List<String> refusals(BpfObjects objects, List<String> programs, String consequence) {
         programs.forEach(objects::preload);
         return programs.stream()

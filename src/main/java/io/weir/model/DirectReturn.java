@@ -13,7 +13,6 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
 
     public static final DirectReturn BY_MAC = new DirectReturn(Encapsulation.NONE, 0);
 
-    /** Returns a GUE tunnel to {@code guePort}, or an IPIP tunnel if the port is 0. */
     public static DirectReturn tunnel(int guePort) {
         return new DirectReturn(guePort == 0 ? Encapsulation.IPIP : Encapsulation.GUE, guePort);
     }

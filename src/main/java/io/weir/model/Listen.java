@@ -43,7 +43,7 @@ public record Listen(
         this(interfaces, List.of(PortRange.of(port)), address, protocols);
     }
 
-    /** Fields that are stored with the interface list, because new record components would break users' code. */
+    /** Extra fields of Listen, attached to its interface list. New record components would break the public API. */
     private record Hidden(List<IpAddress> furtherAddresses, boolean isLocal) {
         static final Hidden NONE = new Hidden(List.of(), false);
     }
@@ -66,12 +66,11 @@ public record Listen(
                 .filter(first -> hidden().furtherAddresses().stream().allMatch(other -> other.family() == first));
     }
 
-    /** Whether the listener matches only this host's own addresses. This is the default without a VIP or interfaces. */
+    /** Whether only this host's own addresses match. That is the default if the listener has no VIP or interfaces. */
     public boolean isLocal() {
         return address.isEmpty() && (hidden().isLocal() || interfaces.isEmpty());
     }
 
-    /** Returns a copy with other interfaces and the same addresses. */
     public Listen withInterfaces(List<String> names) {
         return new Listen(
                 AnnotatedList.of(names, new Hidden(hidden().furtherAddresses(), isLocal()), Hidden.NONE),
@@ -143,7 +142,7 @@ public record Listen(
         return ports.size() > 1 || !ports.getFirst().isOnePort();
     }
 
-    /** Counts the data path's listener entries: protocols × port ranges × VIPs (or × interfaces, without a VIP). */
+    /** Counts this listener's BPF map entries: one per protocol, port range and VIP (or interface, without VIPs). */
     public long listeners() {
         return Math.max(1L, address.isPresent() ? addresses().size() : interfaces.size())
                 * ports.size()

@@ -71,7 +71,6 @@ public final class PemFile {
         return block.find() ? Optional.of(Base64.getMimeDecoder().decode(block.group(1))) : Optional.empty();
     }
 
-    /** Whether the file has a private key in any format. */
     public boolean hasAnyKey() {
         return ANY_KEY.matcher(text).find();
     }

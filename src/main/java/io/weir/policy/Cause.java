@@ -1,6 +1,6 @@
 package io.weir.policy;
 
-/** Why a target does not have its configured weight. If several causes apply, the first in this order is reported. */
+/** Why a target does not have its configured weight. If several causes apply, the first one listed is reported. */
 public enum Cause {
     /** The operator drained the target; existing connections continue. */
     DRAINED(true, "drained", "drained"),
@@ -30,7 +30,7 @@ public enum Cause {
         this.adjective = adjective;
     }
 
-    /** Whether this cause excludes a target even if no other target is left. False for UNHEALTHY, for example. */
+    /** Whether the target stays out of use even if no other target is left. False for UNHEALTHY, for example. */
     boolean isFirm() {
         return firm;
     }

@@ -86,7 +86,6 @@ public sealed interface Drain {
             }
         }
 
-        /** The operator ends the drain. */
         record Undrain() implements Event {}
     }
 
@@ -110,7 +109,7 @@ public sealed interface Drain {
         };
     }
 
-    /** Whether this is the automatic drain of a failed target under {@code :failback false}. It has no timeout. */
+    /** Whether this drain began because the target failed with {@code :failback false}. It never times out. */
     default boolean isFailover() {
         return withholdsWeight() && course().timeout().isZero();
     }
@@ -145,7 +144,7 @@ public sealed interface Drain {
         };
     }
 
-    /** Adds a peer's connections to the initial count, if the peer reports them only after the drain has started. */
+    /** Adds a peer's connections to the drain's initial count. Used when the peer's first report arrives late. */
     default Drain joined(long connections) {
         Course more = course().joined(connections);
         return switch (this) {
@@ -161,7 +160,6 @@ public sealed interface Drain {
         return !(this instanceof Cancelled);
     }
 
-    /** When the drain ended; empty while it is running. */
     default OptionalLong endedAt() {
         return switch (this) {
             case Draining draining -> OptionalLong.empty();

@@ -41,7 +41,6 @@ public sealed interface VipRole {
         FAULT,
         STOP;
 
-        /** Parses a state name from keepalived; empty if it is unknown. */
         public static Optional<Told> of(String word) {
             return switch (word) {
                 case "MASTER", "MASTER_RX_LOWER_PRI", "MASTER_PRIORITY" -> Optional.of(MASTER);
@@ -53,7 +52,6 @@ public sealed interface VipRole {
         }
     }
 
-    /** The role after the first report about an instance. */
     static VipRole first(Told told, long now) {
         return switch (told) {
             case MASTER -> new Master(now);

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  */
 public final class ProcessReaper implements AutoCloseable {
 
-    /** Killing a session needs a scan of /proc. One scan serves all programs that end within this time. */
+    /** Programs that end within this time are cleaned up together, because each cleanup must scan /proc. */
     private static final Duration BATCH_TIME = Duration.ofMillis(200);
 
     /** The position of the session ID in /proc/PID/stat, counted from the first field after the name. */

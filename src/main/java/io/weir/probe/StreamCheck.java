@@ -24,8 +24,9 @@ record StreamCheck() implements Check {
     }
 
     /**
-     * Checks only that the target accepts connections. A half-open connection is enough, unless a PROXY header must be
-     * sent. In that case the check also tries a MySQL login, as MySQL blocks hosts that often connect without one.
+     * Checks only that the target accepts connections, normally without completing the TCP handshake. Sending a PROXY
+     * header needs a full connection. The check then also tries a MySQL login, because MySQL blocks hosts that often
+     * connect without logging in.
      */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.way().header().isEmpty()) {

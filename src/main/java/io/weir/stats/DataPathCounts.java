@@ -57,10 +57,10 @@ public interface DataPathCounts {
     /** The fill level of each table, by name. */
     Map<String, Table> tables();
 
-    /** The number of events that were lost because the buffer was full. */
+    /** The number of flow events that were lost because the BPF ring buffer was full. */
     long eventsLost();
 
-    /** The outcomes of TLS hellos, by proxy ID. Proxies that never saw a hello are absent. */
+    /** The outcomes of reading TLS ClientHellos, by proxy ID. Proxies that never received one are omitted. */
     default Map<Integer, Map<HelloOutcome, Long>> hellos() {
         return Map.of();
     }

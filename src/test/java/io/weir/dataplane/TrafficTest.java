@@ -181,7 +181,7 @@ class TrafficTest {
         try (ServerSocket server = lab.listen("10.0.2.2");
                 TrafficLab.Conversation conversation = lab.new Conversation(server, "10.0.1.1")) {
             AtomicBoolean over = new AtomicBoolean();
-            // A gap between the two modes would let a packet reach the host's TCP stack, which would send a RST.
+            // Keep sending during the changes. If no program were attached for a moment, the host would send an RST.
             CompletableFuture<Integer> talk = CompletableFuture.supplyAsync(() -> exchangeUntil(over, conversation));
             TrafficLab.await(() -> dataplane.counters().target(1).packetsToTarget() > 10);
             int front = lab.inside("lb", () -> NetworkInterfaces.index("front").orElseThrow());

@@ -15,13 +15,13 @@ public interface Balancer extends AutoCloseable {
      */
     void awaitPeers(int alive);
 
-    /** Removes the state that a power failure would erase but that deleting the network namespace leaves behind. */
+    /** Simulates a power failure by removing any kernel state that survives the deletion of the network namespace. */
     default void loseKernelState() {}
 
     /** The ids of the load balancer's processes. */
     List<Long> processes();
 
-    /** Returns the keepalived sync group lines that run scripts when the VIPs move. The result may be empty. */
+    /** Returns the lines for keepalived's vrrp_sync_group that run scripts when the VIPs move; may be empty. */
     String notifications();
 
     @Override

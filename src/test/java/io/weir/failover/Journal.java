@@ -45,7 +45,7 @@ final class Journal {
         }
     }
 
-    /** The notes around a time, in the order of their times. */
+    /** Returns the log entries from {@code before} the given time until {@code after} it, sorted by time. */
     synchronized List<Note> around(Instant time, Duration before, Duration after) {
         return notes.stream()
                 .filter(note -> !note.time().isBefore(time.minus(before))

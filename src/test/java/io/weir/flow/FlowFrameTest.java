@@ -20,8 +20,8 @@ class FlowFrameTest {
     private static final Path RECORDED = Path.of("src/test/resources/io/weir/flow/frames-0.1.0.txt");
 
     /**
-     * A recorded replication frame of version 3. Its parts are the header, the listeners, the targets and two flows: an
-     * open flow with TCP splice offsets, and a closed flow without them.
+     * A recorded replication frame of version 3. It holds a header, the listeners, the targets and two flows. The first
+     * flow is open and has TCP sequence offsets (it is spliced). The second flow is closed and has none.
      */
     private static final String VERSION_3 = "0303" + "00000007" + "00000003" + "0001e240"
             + "000100c000025001bb03776562"
@@ -67,7 +67,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_randomly_damaged_frame_is_either_refused_or_parsed_consistently() {
+    void a_randomly_damaged_frame_is_either_refused_or_can_be_written_back_unchanged() {
         Seed.times(5_000, random -> {
             byte[] bytes = FlowFrameWriter.write(Flows.frame(random));
             switch (random.nextInt(3)) {
@@ -85,7 +85,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void spliced_flows_match_the_recorded_frame_of_version_3() {
+    void a_frame_with_spliced_tcp_flows_matches_the_recorded_bytes_of_version_3() {
         FlowFrame frame = new FlowFrame.Changes(
                 new FlowFrame.Head(7, 3, 123_456),
                 List.of(
@@ -150,7 +150,7 @@ class FlowFrameTest {
     }
 
     @Test
-    void a_full_frame_is_within_the_size_limit_of_released_versions() {
+    void a_full_replication_frame_stays_within_the_64_KiB_limit_of_released_versions() {
         ChangesWriter writer = new ChangesWriter();
         int flows = 0;
         while (writer.add(true, Flows.numbered(flows))) {

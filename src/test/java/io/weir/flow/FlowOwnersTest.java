@@ -55,7 +55,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_node_regains_sync_after_a_malformed_frame_from_a_non_replicating_peer() {
+    void a_node_resynchronizes_after_a_malformed_frame_from_a_peer_that_has_replication_disabled() {
         nodes.leave(one);
         nodes.startUnshared(one);
         nodes.run(Duration.ofSeconds(1));
@@ -95,7 +95,7 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_flow_moves_to_the_node_that_receives_all_its_packets() {
+    void a_node_becomes_the_owner_of_a_flow_if_it_receives_all_of_the_flows_packets() {
         SideBySide.Node three = nodes.add("lb-3");
         one.open(1);
         nodes.run(Duration.ofSeconds(1));
@@ -169,9 +169,9 @@ class FlowOwnersTest {
     }
 
     @Test
-    void a_survivor_eventually_takes_over_all_unclaimed_flows_of_a_dead_node() {
+    void a_surviving_node_eventually_takes_over_the_flows_of_a_dead_node_that_no_other_node_took() {
         nodes.carry(one, 100);
-        nodes.kill(one, Set.of(two.id, new NodeId("lb-3"))); // the fake lb-3 never takes over its half of the flows
+        nodes.kill(one, Set.of(two.id, new NodeId("lb-3"))); // lb-3 does not exist, so its half stays unclaimed
         nodes.run(Duration.ofSeconds(1));
         assertThat(two.tables.own).hasSizeBetween(20, 80);
 
@@ -216,7 +216,7 @@ class FlowOwnersTest {
         nodes.carry(one, 100);
         nodes.leave(one);
         nodes.run(Duration.ofSeconds(20));
-        two.packet(7); // node two takes over flow 7 by receiving its packet
+        two.packet(7); // a packet of flow 7 arrives at node two, which therefore takes the flow over
         nodes.start(one, true);
         nodes.run(Duration.ofSeconds(60));
 

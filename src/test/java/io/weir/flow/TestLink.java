@@ -4,7 +4,7 @@ import io.weir.model.NodeId;
 import java.util.function.Predicate;
 
 /**
- * A link without a network.
+ * An in-memory replication link to a peer, for tests.
  *
  * @param transport accepts a frame, or returns false if its queue is full
  */

@@ -20,8 +20,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs several groups of tests in each attach mode, all on one node. The full NAT tests come first, because they must
- * pass while IP forwarding is off. A listener with plain NAT makes the node turn forwarding on, and it then stays on.
+ * Runs several groups of tests on one node, in each attach mode (XDP or TC). The full NAT tests run first, because they
+ * must pass while IP forwarding is off. The first plain NAT listener turns IP forwarding on for good.
  */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
@@ -41,7 +41,7 @@ class FullNatAndProxyProtocolTest {
         office.close();
     }
 
-    /** Runs its nested classes in each mode. Afterwards, it removes the servers and hosts that they have added. */
+    /** Runs the nested test classes in each XDP mode, and then removes the servers and hosts that the tests added. */
     abstract static class InEachMode {
 
         @Parameter(0)

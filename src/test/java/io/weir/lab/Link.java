@@ -36,14 +36,14 @@ public record Link(Host host, String device, Host other, String otherDevice) {
         return offloads("tx off tso off gso off gro on");
     }
 
-    /** Restores the default offloads of a veth pair. Neither end may run native XDP. */
+    /** Restores the default offloads of a veth pair. Call this only while neither end has a native XDP program. */
     Link withOffloads() {
         return offloads("tx on tso on gso on gro off");
     }
 
     /**
-     * Attaches an XDP program that passes all frames to {@code device}. A veth needs such a program to receive frames
-     * that its peer sends by XDP_TX. For redirected frames, GRO is enough.
+     * Attaches an XDP_PASS program to {@code device}. Without an XDP program, a veth cannot receive the frames that its
+     * peer sends by XDP_TX. Frames sent by XDP_REDIRECT need only GRO.
      */
     public Link takesFramesOfXdpTx() {
         Path program = host.lab().file("pass.o");

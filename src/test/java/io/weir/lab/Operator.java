@@ -16,9 +16,9 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * Makes random changes through the Java API, as an operator would. Before each change, it records in a {@link
- * StormLedger} which servers are allowed after the change. It always leaves one usable target, so a client that gets no
- * answer always indicates a bug.
+ * Makes random changes through the Java API, as an operator would. Before each change, it records in a
+ * {@link StormLedger} which servers may answer after the change. Every change leaves at least one usable target, so an
+ * unanswered client always indicates a bug.
  */
 final class Operator {
 
@@ -45,7 +45,7 @@ final class Operator {
     private final Service[] services;
     private final Map<Action, Integer> done = new EnumMap<>(Action.class);
 
-    /** Creates an operator for {@code services} consecutive listener ports. Each port uses some of the servers. */
+    /** Creates a simulated operator for {@code services} consecutive ports. Each port uses some of the servers. */
     Operator(
             Site site,
             LoadBalancer balancer,
@@ -80,7 +80,7 @@ final class Operator {
             return members;
         }
 
-        /** The servers that may answer. A server with an open circuit is used only if there is no other. */
+        /** Returns a bit mask of the servers that may answer. Those with an open circuit breaker are a last resort. */
         int allowed() {
             int left = members() & ~drained & ~down;
             return (left & ~cut) != 0 ? left & ~cut : left;
@@ -155,7 +155,7 @@ final class Operator {
         return true;
     }
 
-    /** Applies an action to a random target, or undoes it. Does nothing if no usable target would remain. */
+    /** Toggles a random target's drain, forced health or circuit breaker, unless that would leave no usable target. */
     private boolean toggle(int port, Action action) {
         Service service = services[port];
         List<Integer> members = new ArrayList<>();
@@ -216,7 +216,7 @@ final class Operator {
         services[port] = next;
     }
 
-    /** Picks new targets or weights with at least one usable target, or removes the port's proxy. */
+    /** Picks the port's next configuration: either no proxy, or random weights that leave a usable target. */
     private Service another(int port) {
         if (services[port].isListening() && random.nextInt(4) == 0) {
             return services[port].with(new int[servers]);

@@ -74,7 +74,7 @@ class OutliveTest {
         downloads.forEach(Download::awaitAllowed);
     }
 
-    /** Runs a step during the downloads, then checks that they continue and that new connections are answered. */
+    /** Runs a step during the downloads. Then checks that the downloads continue and that new connections work. */
     private void during(List<Download> downloads, String what, Runnable step, List<String> seen) {
         downloads.forEach(download -> download.allow(STEP));
         step.run();

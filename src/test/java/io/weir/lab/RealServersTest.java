@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests real Debian servers and clients: health checks, a database failover, and translation between families. */
+/** Tests with Debian's real servers and clients: health checks, a database failover, and IPv4/IPv6 translation. */
 @LabTest
 @Tag("slow")
 class RealServersTest {
@@ -48,8 +48,8 @@ class RealServersTest {
     void mysql_check_detects_the_role_of_a_real_mariadb_server() {
         Path data = site.lab().file("mariadb");
         host.run("mariadb-install-db --no-defaults --user=root --datadir=" + data + " >/dev/null 2>&1");
-        // Health checks must not trip --max-connect-errors. MariaDB applies that limit only to clients whose host
-        // names it can resolve, so give the balancer a name.
+        // This test verifies that health checks do not trigger --max-connect-errors. MariaDB applies that limit only to
+        // clients with a resolvable host name, so add the load balancer to /etc/hosts.
         Path hosts = site.lab().write("hosts", "127.0.0.1 localhost\n10.80.1.1 balancer\n");
         host.start(
                         "unshare",

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests small exchanges, fragments and bulk data in both families. Subclasses choose the site and XDP modes. */
+/** Tests small exchanges, fragments and bulk data over IPv4 and IPv6. Subclasses choose the topology and XDP modes. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ShapeCases {
 
@@ -71,7 +71,7 @@ abstract class ShapeCases {
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
-    void bulk_data_arrives_intact(String vip) throws Exception {
+    void bulk_data_is_echoed_intact_through_the_vip(String vip) throws Exception {
         echo.returnsTo(site.client(), vip);
         Proof.say("%s: %d MB there and back, byte for byte, through %s", mode, echo.megabytes(), vip);
     }

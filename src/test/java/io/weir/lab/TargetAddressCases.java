@@ -39,8 +39,8 @@ abstract class TargetAddressCases {
     private static final int TO_BACK = 91;
 
     /**
-     * The port of the server "behind". It must differ from the port of web1, which has the same link-local address. A
-     * reply carries no IPv6 zone, so with equal ports it could match a flow of either server.
+     * The port of the backend server named "behind". That server has the same link-local address as the server web1, so
+     * their ports must differ. Otherwise a reply, which carries no IPv6 zone, could match a flow of either server.
      */
     private static final int BEHIND_PORT = 8081;
 

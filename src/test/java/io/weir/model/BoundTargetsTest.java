@@ -33,7 +33,7 @@ class BoundTargetsTest {
     }
 
     @Test
-    void targets_that_differ_only_in_their_zone_are_refused() {
+    void link_local_targets_that_differ_only_in_their_ipv6_zone_are_refused() {
         assertThat(found(
                         List.of(
                                 proxy("a", List.of("front"), "fe80::1%back"),

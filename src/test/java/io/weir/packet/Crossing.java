@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A test connection from CLIENT, in the test case's address family, to a target in the other family. Expected packets
- * are built from scratch as RFC 7915 describes them, so their checksums are not derived from those of the input.
+ * A test connection from an IPv4 client to an IPv6 target, or the reverse. The expected packets are built from scratch
+ * according to RFC 7915, so their checksums are computed independently of the input packets.
  *
  * @param source the host whose address the target sees
  */
@@ -44,14 +44,14 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
         return new Crossing(story, CLIENT.port(), targets[0], Modes.HOST, Modes.FIRST_PORT);
     }
 
-    /** Makes these targets of the other family the only members of the default group, in round robin order. */
+    /** Fills the default target group with these targets, in round robin order, using their other address family. */
     static void sendTo(Story story, Role... targets) {
         story.node(setup -> sending(Pooling.inTurns(setup, targets), story.family(), Setup.GROUP));
     }
 
     /**
-     * Changes a target group so that clients of the family {@code clients} go to the targets' addresses in the other
-     * family.
+     * Changes a target group so that IPv4 clients go to the targets' IPv6 addresses, or the reverse. The parameter
+     * {@code clients} is the address family of the clients.
      */
     static Setup sending(Setup setup, Family clients, int group) {
         return setup.withSlots(
@@ -100,12 +100,12 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
         return reply(story.tcp(target, CLIENT, flags).transport());
     }
 
-    /** The payload of an IP packet with this many bytes of UDP data. */
+    /** Returns a UDP header followed by this many bytes of data. */
     Transport datagram(int bytes) {
         return story.udp(CLIENT, VIP, bytes).transport();
     }
 
-    /** The payload of an IP packet with this many bytes of TCP data. */
+    /** Returns a TCP header followed by this many bytes of data. */
     static Transport segment(int bytes) {
         return new Transport.Tcp(
                 0, 0, ACK, Story.CLIENT_ISN + 1, Story.TARGET_ISN + 1, new byte[0], ClientHello.noise(bytes));
@@ -121,8 +121,8 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
     }
 
     /**
-     * One end of the connection: the client or the target. A test can send from either end with the same code, to check
-     * rules that depend only on a packet's address family.
+     * One end of the connection: the client or the target. Some translation rules depend only on a packet's address
+     * family, not on its direction. This record lets a test check them from either end with the same code.
      */
     record End(Crossing connection, boolean isClient) {
 
@@ -171,7 +171,7 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
             arrives(sends(packet), packet, translated(packet));
         }
 
-        /** Expects that {@code packet} is counted, and that {@code expected} is sent. */
+        /** Expects the traffic counters to count {@code packet}, and the other end to receive {@code expected}. */
         void arrives(Step step, Packet packet, Packet expected) {
             boolean hasRandomIdentification = expected.family() == Family.V4
                     && expected.mayFragment()
@@ -186,7 +186,7 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
             }
         }
 
-        /** Sends a packet that is counted for the target, but is not forwarded. */
+        /** Sends a packet, and expects the target's traffic counters to count it even though it is not forwarded. */
         Step sendsInVain(Packet packet) {
             return sends(packet)
                     .counting(connection.target, isClient ? Count.PACKETS_FORWARD : Count.PACKETS_REPLY)
@@ -250,7 +250,7 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
         return this;
     }
 
-    /** Sends two segments each way. The first caches the next hop, so at XDP the second takes the fast path. */
+    /** Sends two segments each way. The first one caches the next hop, so that the second takes the XDP fast path. */
     void exchanges() {
         for (int i = 0; i < 2; i++) {
             asks(request(ACK));

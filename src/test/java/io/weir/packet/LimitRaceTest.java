@@ -28,7 +28,7 @@ class LimitRaceTest extends SurroundedTest {
     private final AtomicInteger opened = new AtomicInteger();
 
     @Test
-    void two_CPUs_together_get_the_burst_allowance_of_a_rate_limit_only_once() {
+    void two_CPUs_that_share_a_rate_limit_do_not_each_get_the_full_burst() {
         surroundings.inside(() -> {
             try (DataPath path = new DataPath(surroundings, Row.ROOMY);
                     ExecutorService second = Executors.newSingleThreadExecutor()) {
@@ -53,7 +53,7 @@ class LimitRaceTest extends SurroundedTest {
             byte[] frame = Packet.between(Family.V4, Role.CLIENT, Role.VIP, syn).frame();
             long deadline = System.nanoTime() + TIMEOUT.toNanos();
             TestRun once = TestRun.skb(frame, index, index);
-            // Repeat the program within one test run, so that the kernel's clock can tick while the program runs.
+            // One BPF_PROG_TEST_RUN call repeats the program many times, so that a clock tick can occur during a run.
             TestRun often = new TestRun(frame, once.context(), once.room(), REPEATS, once.flags());
             while (Arrays.equals(often.on(program).packet(), frame)) {
                 if (System.nanoTime() - deadline > 0) {

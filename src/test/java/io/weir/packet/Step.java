@@ -17,7 +17,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Checks the result of one packet. A test first declares the expected counter changes, and then the expected action.
+ * The expected result of running one packet through the data path. A test first declares the expected counter changes.
+ * It then names the expected action (such as sent or passed), which runs the assertions.
  */
 public final class Step {
 
@@ -65,7 +66,7 @@ public final class Step {
         return counting(Role.TARGET, count);
     }
 
-    /** Expects the counter of this reason code to increase, in addition to the expected action. */
+    /** Adds an expectation that the counter of this reason code increases by one. */
     public Step noting(Reason reason) {
         reasons.merge(reason, 1L, Long::sum);
         return this;
@@ -172,7 +173,7 @@ public final class Step {
         return this;
     }
 
-    /** Expects the data path to inject these segments at the clients' interface. */
+    /** Expects the data path to generate these segments on the client's behalf, at the client-facing interface. */
     Step feeding(List<Packet> segments) {
         fed = segments;
         return this;
@@ -242,8 +243,8 @@ public final class Step {
     }
 
     /**
-     * Returns the source address of the input frame. Translation does not change any header length, so the address has
-     * the same offset as in the expected packet.
+     * Returns the source address of the input frame. The address's offset is computed from the expected output packet,
+     * which works because the translation does not change any header length.
      */
     private IpAddress arrivedFrom(Packet expected) {
         int at = 14 + 4 * expected.tags().size() + (family == Family.V4 ? 12 : 8);

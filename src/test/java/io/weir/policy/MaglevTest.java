@@ -29,7 +29,7 @@ class MaglevTest {
                 .isEqualTo(endpoints(targets, Maglev.slots(Maglev.names(targets), weights, 4099)));
     }
 
-    /** If the expected values change, nodes of different versions will send the same flow to different targets. */
+    /** Do not change the expected values, or nodes of different versions will send one flow to different targets. */
     @Test
     void the_table_is_the_same_in_every_process_and_version() {
         int[] slots = Maglev.slots(Maglev.names(targets(3)), new int[] {50, 30, 20}, 4099);
@@ -52,7 +52,7 @@ class MaglevTest {
     }
 
     @Test
-    void targets_on_one_host_get_separate_slots_in_port_order() {
+    void targets_on_the_same_host_get_distinct_hash_keys_numbered_in_port_order() {
         List<Endpoint> two =
                 List.of(Endpoint.of("10.0.0.1", 81), Endpoint.of("10.0.0.1", 80), Endpoint.of("fe80::1%a", 80));
         assertThat(Maglev.hosts(two)).containsExactly("10.0.0.1#2", "10.0.0.1", "fe80::1%a");
@@ -65,7 +65,7 @@ class MaglevTest {
     }
 
     @Test
-    void one_target_needs_one_slot() {
+    void a_maglev_table_for_one_target_needs_only_one_slot() {
         assertThat(Maglev.slots(Maglev.names(targets(1)), new int[] {100}, 1)).containsExactly(0);
     }
 
@@ -113,7 +113,7 @@ class MaglevTest {
     }
 
     @Test
-    void table_sizes_are_primes_with_enough_slots_for_the_smallest_share() {
+    void maglev_table_sizes_are_primes_large_enough_for_the_target_with_the_lowest_weight() {
         assertThat(TableSize.choices(new int[] {100})).containsExactly(1);
         assertThat(TableSize.choices(new int[] {50, 30, 20})).containsExactly(4099, 1021, 251);
         assertThat(TableSize.choices(new int[] {1, 99}).getFirst()).isEqualTo(16411);

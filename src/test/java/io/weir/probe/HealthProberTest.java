@@ -253,7 +253,7 @@ class HealthProberTest {
     }
 
     @Test
-    void a_recheck_ignores_a_successful_check_that_started_before_the_request() {
+    void a_recheck_does_not_reuse_the_result_of_a_check_that_was_already_running() {
         world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 3)), Set.of(), _ -> Status.UNKNOWN);
         world.pass(30_000);
         world.prober.checkNow(TARGET);

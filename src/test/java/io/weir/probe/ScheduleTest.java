@@ -55,13 +55,13 @@ class ScheduleTest {
     }
 
     @Test
-    void first_runs_are_limited_to_two_thousand_per_second() {
+    void at_most_about_two_thousand_new_tasks_start_per_second() {
         schedule.setTasks(many(10_000, Duration.ofSeconds(10)), 0);
         assertThat(pass(0, 1000).stream().map(Turn::key).distinct()).hasSizeBetween(1900, 2100);
     }
 
     @Test
-    void run_times_do_not_drift() {
+    void a_periodic_task_does_not_drift_when_the_schedule_is_polled_late() {
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
         List<Long> at = new ArrayList<>();
         for (long now = 0; now < 100_000; now += 7) { // polls up to 6 ms late
@@ -88,7 +88,7 @@ class ScheduleTest {
     }
 
     @Test
-    void missed_runs_are_skipped() {
+    void a_task_does_not_catch_up_on_runs_that_it_missed() {
         schedule.setTasks(Map.of("a", Duration.ofMillis(1000)), 0);
         assertThat(pass(60_000, 62_000)).hasSizeBetween(2, 3);
     }

@@ -56,7 +56,7 @@ class SharingSimulationTest {
     }
 
     @Test
-    void drains_spread_in_both_directions_when_a_node_resumes_sharing() {
+    void drains_spread_to_and_from_a_node_when_it_enables_drain_sharing_again() {
         Seed.times(100, random -> {
             FactCluster cluster = three(random);
             cluster.plan().share(TWO, true, true, false);

@@ -74,7 +74,7 @@ final class Connection {
             Opening opening,
             boolean isBlocked) {
 
-        /** The client's address as it arrives at Weir. */
+        /** The client's address as Weir sees it, which differs if the client is behind NAT. */
         Address arrivesFrom() {
             return service.seen(client);
         }
@@ -123,7 +123,7 @@ final class Connection {
      */
     volatile double lastExchange = NEVER;
 
-    /** With {@code :per-datagram}, each answered datagram, recorded as if it were a flow of its own. */
+    /** For a {@code :per-datagram} listener, this list has a separate record for each datagram that was answered. */
     final List<Connection> datagrams = new CopyOnWriteArrayList<>();
 
     // The server's thread writes the following fields.
@@ -200,7 +200,7 @@ final class Connection {
         sockets.forEach(Connection::reset);
     }
 
-    /** Resets a TCP client's socket, which is created before the server's. */
+    /** Resets the client's TCP socket. It is the first in the list, because it is created before the server's. */
     void resetClient() {
         sockets.stream().findFirst().ifPresent(Connection::reset);
     }

@@ -44,7 +44,7 @@ public final class SystemTestCommand implements Callable<Integer> {
     boolean help;
 
     public static void main(String[] arguments) {
-        // Ctrl-C does not reach the nodes, which have their own sessions.
+        // Clean up on Ctrl-C. The nodes run in their own sessions, so they do not get the SIGINT.
         Runtime.getRuntime().addShutdownHook(new Thread(Lab::removeAll));
         System.exit(new CommandLine(new SystemTestCommand()).execute(arguments));
     }
@@ -84,9 +84,9 @@ public final class SystemTestCommand implements Callable<Integer> {
     }
 
     /**
-     * Generates the scenario for a seed. With {@code --against}, which tests an earlier Weir version, the scenario
-     * omits newer configuration keys. It also omits the injected faults in files and revisions ("accidents"), because
-     * they need newer commands. The option {@code --accidents} keeps those faults.
+     * Generates the scenario for a seed. The option {@code --against} tests an earlier Weir version, so the scenario
+     * then omits newer configuration keys. Unless {@code --accidents} is given, it then also omits the faults that are
+     * injected into files and configuration revisions, because injecting them needs newer commands.
      */
     private Scenario whole(long number) {
         Scenario scenario = against.isPresent() ? Scenario.of(number).withReleasedKeysOnly() : Scenario.of(number);
@@ -100,7 +100,7 @@ public final class SystemTestCommand implements Callable<Integer> {
         if (shrink.orElse(0) < 0) {
             return Optional.of("--shrink must be 0 or more, not " + shrink.orElseThrow());
         }
-        // Require a build. Otherwise every scenario would fail, as if that version had a bug.
+        // If the other checkout were not built, every scenario would fail, which would look like a bug in that version.
         if (against.isPresent() && !Files.exists(against.get().resolve("target/java.options"))) {
             return Optional.of("--against: " + against.get() + " is not a built checkout; run ./weir build there");
         }

@@ -112,7 +112,7 @@ public final class OpenApi {
         return response;
     }
 
-    /** The operation id. For example, {@code DELETE /api/v1/proxies/{name}} becomes {@code deleteProxiesName}. */
+    /** Builds a route's operation id: {@code DELETE /api/v1/proxies/{name}} becomes {@code deleteProxiesName}. */
     private static String name(Route route) {
         String path = route.path().startsWith(Route.API)
                 ? route.path().substring(Route.API.length())

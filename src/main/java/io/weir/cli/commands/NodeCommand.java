@@ -39,7 +39,6 @@ abstract class NodeCommand extends PrintingCommand {
         return ExitCode.DONE;
     }
 
-    /** Parses a target's address and port. Throws {@link CommandFailure} if the text is invalid. */
     static Endpoint target(String text) {
         try {
             return Endpoint.parseTarget(text);

@@ -15,9 +15,9 @@ import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 /**
- * Decides which targets this node checks, and which health reports of peers it trusts. An "unhealthy" report is trusted
- * only while its author is alive and checks the target, because only then can the author withdraw it. Any node that
- * finds the target healthy may replace an untrusted report. An operator's reports are always trusted.
+ * Decides which targets this node checks, and which health reports of peers it trusts. A peer's "unhealthy" report is
+ * trusted only while the peer is alive and still checks the target, because otherwise the peer could never withdraw it.
+ * Any node that finds the target healthy may replace an untrusted report. An operator's reports are always trusted.
  */
 final class HealthTrust {
 
@@ -46,14 +46,14 @@ final class HealthTrust {
         this.listener = listener;
     }
 
-    /** Sets the health checks of all configured targets. Returns whether {@link #fingerprint} has changed. */
+    /** Sets the health checks of all targets. Returns whether the hash of the health check configuration changed. */
     boolean setChecks(Map<ProxyTarget, HealthCheck> checks) {
         boolean changed = assignment.setChecks(checks);
         reassign();
         return changed;
     }
 
-    /** Sets how many nodes check each target. Returns whether {@link #fingerprint} has changed. */
+    /** Sets how many nodes check each target. Returns whether the hash of the health check configuration changed. */
     boolean setCheckers(OptionalInt checkers) {
         boolean changed = assignment.setCheckers(checkers);
         reassign();
@@ -84,7 +84,7 @@ final class HealthTrust {
         recheckAllUntrusted();
     }
 
-    /** Stops sharing health. Drops the overrides received from peers, and rechecks each target that has a report. */
+    /** Stops sharing health. Drops the peers' forced health states, and rechecks each target with a health report. */
     void stopSharing(NodeId self) {
         local.clear();
         Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
@@ -127,7 +127,7 @@ final class HealthTrust {
         return assignment
                 .check(target)
                 .map(check -> check.interval()
-                        // A check that runs until its timeout can span several intervals, and delays the next check.
+                        // A slow check delays the next one, so round the timeout up to whole intervals.
                         .multipliedBy(Math.ceilDiv(
                                 check.timeout().toMillis(),
                                 Math.max(1, check.interval().toMillis())))
@@ -137,7 +137,7 @@ final class HealthTrust {
                 .orElse(0L);
     }
 
-    /** Whether a health report is trusted. If so, only an observed change in health can replace it. */
+    /** Whether a health report is trusted. A node replaces a trusted report only if it sees the health change. */
     boolean isTrusted(SharedFact.Health fact, ProxyTarget target) {
         return fact.byHand()
                 || peers.isUp(fact.node())

@@ -31,7 +31,7 @@ public final class Agreement {
     private static final long STATUS_EVERY_MS = 1000;
     private static final long FETCH_TIMEOUT_MS = 3000;
 
-    /** The timeout for a peer that is alive but does not answer. Dead peers are detected much earlier. */
+    /** How long to wait for a live peer that does not answer. Dead peers are detected much earlier. */
     private static final long TIMEOUT_MS = 30_000;
 
     public interface Peers {
@@ -50,7 +50,7 @@ public final class Agreement {
     /**
      * The result of an accepted proposal.
      *
-     * @param stranded the connections of all nodes to targets that the revision removes, by proxy
+     * @param stranded the cluster-wide number of connections to targets that the revision removes, by proxy
      * @param nodes the number of nodes that checked the revision
      * @param failures the errors of nodes that agreed to the revision but then failed to run it
      * @param silent the peers that did not confirm in time that they run the revision
@@ -63,7 +63,7 @@ public final class Agreement {
      *
      * @param deadline the time at which the newest revision is rolled back unless an operator confirms it
      * @param behind a description of the revisions that a starting node must still fetch
-     * @param hasFitPeer whether any peer could take over the VIPs and is running a revision without having refused one
+     * @param hasFitPeer whether some peer can take over the VIPs, runs a revision, and has not refused any revision
      * @param isCatchingUp whether a peer has newer revisions. If so, alerts about an unconfirmed revision or a diverged
      *     history may be outdated
      */
@@ -213,8 +213,8 @@ public final class Agreement {
     }
 
     /**
-     * Lists the revisions to fetch from a peer, oldest first. Fetching a newer revision first would leave a gap, which
-     * would look like a diverged history.
+     * Lists the revisions to fetch from a peer, oldest first. Fetching a newer revision first would leave a gap in the
+     * local history, and the gap would be mistaken for a divergence from the peer's history.
      */
     private List<String> missing(Status status) {
         History history = replica.history();
@@ -353,7 +353,7 @@ public final class Agreement {
                 isCatchingUp());
     }
 
-    /** Whether this node must still fetch newer revisions. False after it refused one, as it may never catch up. */
+    /** Whether peers have newer revisions. False if this node has refused a revision, as it may then never catch up. */
     private boolean isCatchingUp() {
         int newest = replica.history().head().map(Header::number).orElse(0);
         return replica.refusal().isEmpty()

@@ -19,7 +19,7 @@ public final class Replica {
 
     private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
-    /** The retry interval for a revision that failed to apply, because the cause (such as DNS) may be temporary. */
+    /** The retry interval for a revision that failed to apply. The cause, such as a DNS failure, may be temporary. */
     private static final long RETRY_MS = 10_000;
 
     private static final long REPAIR_EVERY_MS = 1000;
@@ -126,7 +126,7 @@ public final class Replica {
         }
     }
 
-    /** Applies the newest revision. If that fails, tries its ancestors that are newer than the running revision. */
+    /** Applies the newest revision. If that fails, tries the revisions between it and the running one, newest first. */
     void follow(long now) {
         if (now >= repairAt) {
             repairAt = now + REPAIR_EVERY_MS;
@@ -155,8 +155,8 @@ public final class Replica {
     }
 
     /**
-     * Lists the revisions to try, newest first. If the newest revision has missed its confirmation deadline, this
-     * method tries to create a rollback revision. The overdue revision is omitted even if the rollback fails.
+     * Lists the revisions to try, newest first. If no operator confirmed the newest revision in time, this method tries
+     * to add a revision that rolls it back. The unconfirmed revision is omitted even if the rollback fails.
      */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {

@@ -11,7 +11,7 @@ public final class SyntaxHints {
 
     public static final String QUOTE = "a string begins here and does not end on its line: is a quote missing?";
 
-    /** The error for a string that spans lines. That is valid EDN, but nearly always means a missing quote. */
+    /** The error for a string that spans lines. EDN allows such strings, but the cause is usually a missing quote. */
     static final String OPEN_STRING = "a string that does not end on its line";
 
     private static final String CURLY_QUOTES = "“”„‟«»″‶＂";
@@ -66,7 +66,7 @@ public final class SyntaxHints {
 
     static Optional<String> leadingZero(String word) {
         if (!word.startsWith("0") && !word.startsWith("+0") && !word.startsWith("-0")) {
-            return Optional.empty(); // skip the slow regex, because this runs for every number in a file
+            return Optional.empty(); // avoids the slow regex below; this method runs for every number in a file
         }
         Matcher zero = LEADING_ZERO.matcher(word);
         return zero.matches()

@@ -9,12 +9,12 @@ import java.util.function.Predicate;
 /**
  * The condition of an imported rule: a predicate, plus the keys under which {@link RuleList} indexes the rule.
  *
- * @param keySets a connection can match only if it has a key from every set. A connection's keys are its server name,
+ * @param keySets a connection can match only if it has a key from every set. Its keys are its TLS server name,
  *     {@code *.domain} for each parent domain of that name, and every prefix that contains the client's address
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /** The maximum size of an indexed key set. If many rules share a long list, indexing it takes quadratic memory. */
+    /** Larger key sets are not indexed, because many rules that share one long list would need quadratic memory. */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

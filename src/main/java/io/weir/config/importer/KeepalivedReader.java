@@ -58,7 +58,8 @@ public final class KeepalivedReader {
     }
 
     /**
-     * Reads the file of a running keepalived. Like keepalived, this tolerates missing includes and unclosed blocks.
+     * Parses keepalived's file without expanding macros. Missing includes and unclosed blocks are tolerated, as in
+     * keepalived.
      *
      * @throws UncheckedIOException if a file cannot be read or parsed
      */
@@ -124,12 +125,12 @@ public final class KeepalivedReader {
             }
         };
         if (macros.isPresent()) {
-            draft.remarks.read(include, readFiles); // records an unreadable file and continues
+            draft.remarks.read(include, readFiles); // reports an unreadable file instead of failing
         } else {
             readFiles.run();
         }
-        // Comment out the include line, because the included lines follow it. But if macros are not expanded, keep a
-        // line that has more words after the file name, because those words were not processed.
+        // Comment out the include line, because the included lines are inserted after it. Exception: without macro
+        // expansion, any words after the file name were not processed, so a line with such words is kept.
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }
@@ -161,7 +162,7 @@ public final class KeepalivedReader {
         add(line, words);
     }
 
-    /** Skips a "//" comment. As in keepalived, a brace at the end of the comment still opens a block. */
+    /** Skips a "//" comment. As in keepalived, a "{" at the end of the comment still opens a block. */
     private void slashComment(Line line, List<String> before, String lastToken) {
         draft.remarks.differs(
                 new Directive(line, List.of("//")),

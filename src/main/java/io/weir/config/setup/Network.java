@@ -30,7 +30,7 @@ public interface Network {
         return addresses().stream().anyMatch(held -> held.address().equals(address));
     }
 
-    /** Returns this host's address for reaching {@code other}. Ignores {@code moving}, the addresses that fail over. */
+    /** Returns the local address from which to reach {@code other}. Skips the floating addresses in {@code moving}. */
     default Optional<IpAddress> addressTowards(IpAddress other, Collection<IpAddress> moving) {
         List<Held> fixed = addresses().stream()
                 .filter(held -> !moving.contains(held.address()))

@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Plans which routers learn the prefixes of the full NAT source addresses by BGP. The data path accepts a target's
- * reply only on the interface that leads to the target, so only routers on that interface may learn the prefixes.
+ * Plans which routers get BGP routes for the full NAT source addresses. Only routers on the interface that leads to
+ * the targets may get these routes, because the data path accepts a target's reply only on that interface.
  */
 public final class RoutedSources {
 
@@ -69,7 +69,7 @@ public final class RoutedSources {
         return targetInterfaces(router.family()).anyMatch(name -> link.equals(Optional.of(name)));
     }
 
-    /** Returns the extra BIRD filter terms that limit the routes exported to a router; empty if it gets all routes. */
+    /** Returns the BIRD filter terms that limit which routes this router gets; empty if it gets all routes. */
     String exportCondition(IpAddress router) {
         String prefixes = request.sourceNetworks().stream()
                 .filter(prefix -> prefix.address().family() == router.family())
@@ -87,7 +87,7 @@ public final class RoutedSources {
         return carriesClients ? "" : " && net ~ [ " + prefixes + " ]";
     }
 
-    /** Lists requirements for the operator's network, and warns if a node's failure would break its connections. */
+    /** Lists what the operator's network must provide, and warns if connections would not survive a node failure. */
     List<String> notes() {
         List<String> notes = new ArrayList<>();
         for (Cidr prefix : request.sourceNetworks()) {
@@ -123,8 +123,8 @@ public final class RoutedSources {
     }
 
     /**
-     * Checks the source addresses of a joining node against the inviting node's settings. Returns each address with the
-     * prefix length of its source network.
+     * Checks a joining node's NAT source addresses against the settings of the node that invited it. Returns each
+     * address with the prefix length of the {@code :source-networks} entry that contains it.
      *
      * @throws SetupException unless the node gets an address of its own in each family that has a source network
      */

@@ -42,7 +42,7 @@ public record SetupRequest(
      * @param routers this host's BGP neighbours
      * @param as this host's AS number
      * @param routerAs the routers' AS number; empty to accept any other AS
-     * @param morePeers the load balancers besides this host and its peer
+     * @param morePeers the addresses of the third and further load balancers
      * @param sourceNetworks the prefixes that contain the nodes' NAT source addresses; every node announces them
      */
     public record Peering(
@@ -77,7 +77,7 @@ public record SetupRequest(
                 : families.getFirst();
     }
 
-    /** Returns this VIP if its backends have the same address family, or else the first VIP in the backends' family. */
+    /** Returns a VIP in the address family of {@code vip}'s backends: {@code vip} if possible, else the first match. */
     Optional<IpAddress> vipForBackends(IpAddress vip) {
         return Stream.concat(Stream.of(vip), vips.stream())
                 .filter(other -> other.family() == backendFamily(vip))

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  */
 public final class StoredFlow {
 
-    /** The low bits of {@link #place} that hold a record's index in its bucket. See {@code bpf/flow/table.h}. */
+    /** How many low bits of {@link #place} hold a record's index within its bucket. See {@code bpf/flow/table.h}. */
     static final int WAY_BITS = 5;
 
     private static final int BOTH_FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
@@ -87,8 +87,8 @@ public final class StoredFlow {
     }
 
     /**
-     * Returns the target's address and port. The flow's mode and tunnel determine the address family. Pass 0 for both
-     * if the record comes from an earlier version that lacks these fields.
+     * Returns the target's address and port. The flow's {@code mode} and {@code tunnel} determine the address family.
+     * Pass 0 for both if the record was written by an earlier version of Weir that lacks these fields.
      */
     public Flow.Peer target(int mode, int tunnel) {
         IpAddress.Family family = tunnel == 0 ? translatedFamily(family(), mode) : Tunnel.family(tunnel);
@@ -163,12 +163,12 @@ public final class StoredFlow {
         return new TranslatedSource(new Flow.Peer(address, port), (mode & FlowAbi.MODE_HOST_SOURCE) != 0);
     }
 
-    /** Returns the flow's encoded {@link Tunnel}, or 0. DSR flows store it in the field {@code client_hop}. */
+    /** Returns the encoded {@link Tunnel}, or 0. Direct server return flows reuse {@code client_hop} to store it. */
     public int tunnel() {
         return (get(FlowAbi.Flow.MODE) & FlowAbi.MODE_DSR) == 0 ? 0 : getInt(FlowAbi.Flow.CLIENT_HOP);
     }
 
-    /** Returns the TCP sequence translation of an SNI-routed flow. Empty for other flows, whose {@code scales} is 0. */
+    /** Returns the TCP sequence translation of an SNI-routed flow. Other flows have {@code scales} 0, and get empty. */
     public static Optional<Flow.Splice> splice(int offset, int scales) {
         return scales == 0 ? Optional.empty() : Optional.of(new Flow.Splice(offset, scales));
     }
@@ -181,7 +181,7 @@ public final class StoredFlow {
         return (int) get(field);
     }
 
-    /** Returns the record's index in the whole table, which is its key in the maps totals and route_marks. */
+    /** Returns the record's index in the flow table. The maps {@code totals} and {@code route_marks} use it as key. */
     public int place() {
         return bucketIndex << WAY_BITS | start / WAYS.width();
     }

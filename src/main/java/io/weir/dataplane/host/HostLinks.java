@@ -54,8 +54,8 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
             "cpsw");
 
     /**
-     * The tun driver accepts redirected frames even without an XDP program. The veth driver accepts them only if the
-     * other end of the pair has XDP or GRO. Weir cannot query the other end, so it never redirects to a veth.
+     * The tun driver is a special case: it accepts redirected frames even without an XDP program. Weir never redirects
+     * to a veth, which accepts such frames only if its other end has XDP or GRO. Weir cannot query that other end.
      */
     private static final String TUN = "tun";
 
@@ -76,7 +76,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 .map(NetworkLink::lower)
                 .filter(lower -> lower != 0) // 0: the lower device is in another network namespace
                 .collect(Collectors.toSet());
-        // A VLAN device on a bond or bridge receives its packets from the member NICs, so include those NICs.
+        // Find the NICs that strip tags for a VLAN device. If the VLAN is on a bond or bridge, include its member NICs.
         Set<Integer> untagging = all.stream()
                 .filter(link -> tagged.contains(link.index()) || tagged.contains(link.master()))
                 .filter(stripsTags)
@@ -117,7 +117,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 .collect(Collectors.toSet());
     }
 
-    /** Returns the index of the interface's bond, or 0 if it has none. A bond's BPF programs run on its members. */
+    /** Returns the index of the bond that the interface is a member of, or 0. A bond's BPF programs run on members. */
     public int bond(NetworkLink link) {
         return Optional.ofNullable(links.get(link.master()))
                 .filter(master -> master.isKind(BOND))
@@ -151,9 +151,9 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     }
 
     /**
-     * Finds out which interfaces accept frames redirected by XDP. This must be known in advance, because other
-     * interfaces drop such frames silently. Linux 6.3 and later report this feature. For older kernels, this class has
-     * a list of drivers, most of which accept redirected frames only while they run an XDP program.
+     * Finds out which interfaces accept frames redirected by XDP. Any other interface would drop them silently. Linux
+     * 6.3 and later report this feature. On older kernels, the driver is looked up in a built-in list. Most of the
+     * listed drivers accept redirected frames only while an XDP program is attached.
      */
     private static Map<Integer, XdpFeatures> redirectSupport(List<NetworkLink> links) {
         return XdpFeatures.all().orElseGet(() -> byDriver(links));

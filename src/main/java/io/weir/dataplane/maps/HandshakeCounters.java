@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Adds up each proxy's handshakes with targets. A target's counters have slots for a few proxies. The data path counts
- * the handshakes of further proxies in the hash map {@code connections}.
+ * Adds up each proxy's handshakes with targets. Each target has counter slots for only a few proxies. When these slots
+ * are taken, the data path counts the other proxies' handshakes in the overflow map {@code connections}.
  */
 final class HandshakeCounters {
 
@@ -36,8 +36,8 @@ final class HandshakeCounters {
     }
 
     /**
-     * Adds the handshakes of proxies that got no slot in a target's counters. Call {@link #addSlots} first, because
-     * this method reads the large hash map only if {@code addSlots} found a target with all slots in use.
+     * Adds the handshakes from the overflow map, which a proxy uses if all counter slots of its target are taken. Call
+     * {@link #addSlots} first, because the large overflow map is read only if that call found such a target.
      */
     void addProxiesWithoutSlot(Function<String, BpfMap> maps) {
         if (!hasFullSlots) {

@@ -19,7 +19,7 @@ final class SniTable {
     private final BpfMap counts;
     private final Supplier<Set<Integer>> proxies;
 
-    /** Whether removed proxies may still have counters. Starts as true, in case a crash prevented the cleanup. */
+    /** Whether removed proxies may still have counters. Initially true, as a crash may have prevented a cleanup. */
     private boolean mayHaveOrphans = true;
 
     /** @param proxies supplies the numbers of the proxies that have a listener */
@@ -48,14 +48,14 @@ final class SniTable {
     }
 
     /**
-     * Records that a listener was removed. The next change of an SNI route deletes its proxy's counters. One such
-     * cleanup per configuration change is enough, because all listeners are removed before any route.
+     * Records that a listener was removed, so that the next SNI route change deletes the counters of removed proxies.
+     * One cleanup per configuration change is enough, because a change removes all listeners before any route.
      */
     void noteListenerGone() {
         mayHaveOrphans = true;
     }
 
-    /** Deletes the counters of removed proxies, or a proxy that reuses a number after a restart would inherit them. */
+    /** Deletes the counters of removed proxies. Otherwise, after a restart, a new proxy could inherit them by ID. */
     void forgetOrphans() {
         if (!mayHaveOrphans) {
             return;

@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
  */
 public final class SourceTable {
 
-    /** A number is not reused this soon after it was handed out, because the caller may not have stored it yet. */
+    /** How long a newly assigned address number is safe from reuse, so that the caller has time to store it. */
     private static final long GRACE_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final BpfMap sources;
@@ -52,12 +52,15 @@ public final class SourceTable {
                 address(value).ifPresent(address -> numbers.put(address, key.get(JAVA_INT, 0))));
     }
 
-    /** Creates a table that never frees an address's number, for callers that add few or no addresses. */
+    /** Creates a table that never frees the number assigned to an address. For callers that add few addresses. */
     public SourceTable(Function<String, BpfMap> maps) {
         this(maps, () -> IntStream.range(0, FlowAbi.SOURCE_VIP).boxed().collect(Collectors.toSet()));
     }
 
-    /** Returns a caching lookup of addresses by number. Not thread-safe. Use it for one scan, as numbers are reused. */
+    /**
+     * Returns a function that maps an address's number to the address, and caches the results. The function is not
+     * thread-safe. Use it for only one scan of the flow table, because a number may later be given to another address.
+     */
     public static IntFunction<IpAddress> reader(Function<String, BpfMap> maps) {
         Map<Integer, IpAddress> known = new HashMap<>();
         Function<Integer, IpAddress> read = number ->

@@ -14,9 +14,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Tracks <em>retiring</em> interfaces, which have lost their last listener but stay attached until their connections
- * have ended. Flow records do not name their interface. So an interface waits for all flows that began before it
- * retired and that belong to a removed proxy or to a proxy that listened on the interface.
+ * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections. A
+ * flow record does not name its interface. So an interface waits for every flow that it may carry. These are the flows
+ * that began before its retirement, if their proxy either listened on the interface or has been removed.
  *
  * @param listeners the existing proxies that listen or have listened on each attached interface, by interface index
  * @param since when each retiring interface lost its last listener, by interface index
@@ -27,12 +27,12 @@ import java.util.stream.Stream;
 public record Retirements(
         Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited, long startedAt) {
 
-    /** A safety margin for flow ages, which are in whole seconds. It also covers flows that begin during an update. */
+    /** Added to flow ages, because they are rounded to seconds, and flows may begin while the maps are updated. */
     private static final long MARGIN_MS = 2_000;
 
     /**
      * Recovers the retiring interfaces (attached, but without listeners) from the BPF maps. The maps do not store when
-     * an interface lost its listeners. So each interface stays attached until all flows that exist now have ended.
+     * an interface lost its listeners, so each one stays attached until all flows that exist now have ended.
      */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
@@ -109,7 +109,7 @@ public record Retirements(
                 .map(Map.Entry::getKey);
     }
 
-    /** Returns the attachments that are kept only for the connections of removed listeners, by interface name. */
+    /** Returns the BPF hooks that stay attached only for the connections of removed listeners, by interface name. */
     Map<String, Hook> hooks(State state) {
         Map<String, Hook> hooks = new HashMap<>();
         state.links().orElse(Map.of()).forEach((name, link) -> {

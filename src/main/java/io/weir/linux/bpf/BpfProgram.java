@@ -18,7 +18,7 @@ public final class BpfProgram implements AutoCloseable {
     private static final int DATA_SIZE_IN = 24;
     private static final int RETURN_VALUE = 56;
 
-    /** The size of the dummy packet for test runs, because the kernel refuses to run a TC program without one. */
+    /** The size of the dummy packet for test runs. The kernel refuses to run a TC program without a packet. */
     private static final int PACKET_BYTES = 64;
 
     private static final NativeFunction RUN = NativeFunction.libbpfInt("bpf_prog_test_run_opts", JAVA_INT, ADDRESS);

@@ -50,7 +50,6 @@ public final class MappedArray implements AutoCloseable {
         return memory.asSlice((long) index * stride, stride);
     }
 
-    /** Returns the memory of the first {@code count} values. */
     public MemorySegment values(int count) {
         return memory.asSlice(0, (long) count * stride);
     }

@@ -28,7 +28,6 @@ record Entry(Path path, int mode, int user, int group, int names) {
     private static final int OTHERS_WRITE = 0002;
     private static final int OTHERS_ENTER = 0001;
 
-    /** Reads the attributes of a path. Returns empty if the path does not exist. */
     static Optional<Entry> of(Path path) throws IOException {
         try {
             Map<String, Object> found =

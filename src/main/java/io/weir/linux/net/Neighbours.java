@@ -46,7 +46,7 @@ public final class Neighbours implements AutoCloseable {
     private final NetlinkSocket socket = NetlinkSocket.route();
 
     /**
-     * An entry of the tables.
+     * An entry of the kernel's ARP or NDP table.
      *
      * @param address 4 or 16 bytes in network order
      * @param mac the MAC address; empty while it is unknown
@@ -75,7 +75,6 @@ public final class Neighbours implements AutoCloseable {
                 .toList();
     }
 
-    /** Whether the resolution of a neighbour's MAC address is incomplete or has failed. */
     public boolean isUnresolved(byte[] address) {
         return all().stream().anyMatch(entry -> entry.isUnresolved() && Arrays.equals(entry.address(), address));
     }

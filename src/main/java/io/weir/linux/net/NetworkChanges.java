@@ -28,7 +28,7 @@ public final class NetworkChanges implements AutoCloseable {
     /** The netlink multicast groups RTMGRP_IPV4_IFADDR and IPV6_IFADDR. */
     public static final int ADDRESSES = 0x10 | 0x100;
 
-    /** ADDRESSES, RTMGRP_LINK, NEIGH, IPV4_ROUTE, IPV6_ROUTE, and the two NETCONF groups for forwarding changes. */
+    /** The ADDRESSES groups, plus the netlink groups for links, neighbours, routes and forwarding (NETCONF). */
     public static final int ALL = ADDRESSES | 0x1 | 0x4 | 0x40 | 0x400 | 1 << 23 | 1 << 24;
 
     private static final NativeFunction OPTION =
@@ -107,7 +107,7 @@ public final class NetworkChanges implements AutoCloseable {
      */
     private static final class NeighbourChanges {
 
-        /** {@link #addresses} is cleared at this size, which only costs each flow one extra route lookup. */
+        /** The size limit of the MAC cache. A full cache is cleared, which costs each flow one route lookup. */
         private static final int MAX_NEIGHBOURS = 65536;
 
         private final Map<Key, ByteBuffer> addresses = new HashMap<>();
@@ -131,7 +131,7 @@ public final class NetworkChanges implements AutoCloseable {
             Key key = new Key(entry.interfaceIndex(), ByteBuffer.wrap(entry.address()));
             ByteBuffer address = ByteBuffer.wrap(entry.mac());
             if (isDeleted || !address.hasRemaining()) {
-                // A deleted or unresolved neighbour matters only if its MAC was known, and so could have been cached.
+                // A deleted or unresolved neighbour matters only if it had a MAC address, which flows may have cached.
                 return addresses.remove(key) != null || address.hasRemaining();
             }
             if (addresses.size() >= MAX_NEIGHBOURS) {

@@ -42,7 +42,6 @@ public final class NetworkInterfaces {
 
     private NetworkInterfaces() {}
 
-    /** The index of an interface; empty if none has this name. */
     public static OptionalInt index(String name) {
         try (Arena arena = Arena.ofConfined()) {
             long index = TO_INDEX.callErrno(arena.allocateFrom(name));
@@ -50,7 +49,6 @@ public final class NetworkInterfaces {
         }
     }
 
-    /** The name of an interface; empty if none has this index. */
     public static Optional<String> name(int index) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment name = arena.allocate(NAME_BYTES);
@@ -61,7 +59,6 @@ public final class NetworkInterfaces {
         }
     }
 
-    /** The indices of all interfaces, by name. */
     public static Map<String, Integer> all() {
         Map<String, Integer> indices = new LinkedHashMap<>();
         NetworkLink.all().forEach(link -> indices.put(link.name(), link.index()));
@@ -79,7 +76,7 @@ public final class NetworkInterfaces {
         return (offloads(name) & ETH_FLAG_RXVLAN) != 0;
     }
 
-    /** Whether the NIC merges received segments irreversibly (LRO). */
+    /** Whether the NIC has large receive offload (LRO) enabled, which merges received segments irreversibly. */
     public static boolean mergesSegments(String name) {
         return (offloads(name) & ETH_FLAG_LRO) != 0;
     }
@@ -88,7 +85,7 @@ public final class NetworkInterfaces {
     public static int offloads(String name) {
         return ethtool(name, ETHTOOL_GFLAGS, 8)
                 .map(value -> value.get(JAVA_INT, 4))
-                .orElse(0); // struct ethtool_value
+                .orElse(0); // 8 is the size of struct ethtool_value, and 4 the offset of its data
     }
 
     /** Runs an ethtool command, and returns a copy of the resulting struct; empty if the driver refuses. */

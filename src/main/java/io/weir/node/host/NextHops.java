@@ -76,7 +76,7 @@ final class NextHops {
         }
     }
 
-    /** Returns the better route. Equally good routes are merged: IPv6 lists a multipath route as one route per hop. */
+    /** Returns the better route. Equal routes are merged, because Linux lists each IPv6 multipath hop separately. */
     private static Best better(Best best, Route route) {
         if (best.isAsGoodAs(route)) {
             List<Hop> all = new ArrayList<>(best.hops());

@@ -31,7 +31,7 @@ record SourceObstacles(
         Map<Endpoint, String> paths,
         Function<Endpoint, Optional<RoutesToTargets.Route>> routes) {
 
-    /** A VIP that listens on more ports than this has too few free ports to also serve as a source NAT address. */
+    /** With more listener ports than this, a VIP has too few free ports to also serve as a source NAT address. */
     private static final int MAX_PORTS = 32_768;
 
     /** Returns the problems that stop traffic. */
@@ -56,7 +56,7 @@ record SourceObstacles(
 
     /**
      * Reports a problem if this host uses the VIP as its source address to reach a target. In direct server return, the
-     * target also has the VIP. The target sees its own address as the source, and drops the packets as spoofed.
+     * target also has the VIP, so it sees its own address as the source and drops the packets as spoofed.
      */
     private Stream<String> reachedFromVip(Proxy proxy, Set<Endpoint> targets) {
         return proxy.listen().address().stream()
@@ -97,7 +97,7 @@ record SourceObstacles(
                         + " is behind a router, so it cannot be reached by MAC address: write :encapsulation :ipip");
     }
 
-    /** Finds a target in a source network. Routers would send its traffic to the nodes, which announce that network. */
+    /** Reports a target inside {@code :source-networks}. BGP routes those prefixes to the load balancers instead. */
     private Stream<String> targetInSourceNetwork(Proxy proxy, Set<Endpoint> targets) {
         return targets.stream()
                 .filter(target -> settings.bgp().enabled() && settings.isInSourceNetwork(target.address()))
@@ -126,7 +126,7 @@ record SourceObstacles(
             return Optional.of(proxy.name() + " listens on most ports of " + address
                     + ", and leaves few for source ports: write :source-addresses with another address");
         }
-        // A VRRP backup has neither the VIP nor the source addresses, so only an active node reports them as missing.
+        // Report a missing source address only on an active node. A VRRP backup is not expected to have the address.
         boolean isActive = settings.bgp().enabled()
                 || proxy.listen()
                         .address()
@@ -169,8 +169,8 @@ record SourceObstacles(
     }
 
     /**
-     * Warns if the address's source network overlaps a directly connected network. Hosts on that network would send
-     * their replies directly instead of through a router.
+     * Warns if the {@code :source-networks} prefix of this NAT source address overlaps a directly connected network.
+     * Hosts on the connected network would send their replies directly instead of through a router.
      */
     private Optional<String> overlap(IpAddress address) {
         return host.networks().stream()
@@ -186,7 +186,7 @@ record SourceObstacles(
 
     /**
      * Warns if a target runs on this host, but the source NAT address is not assigned to this host. The target's
-     * replies would then go out to the router and come back. The data path accepts them only on the loopback interface.
+     * replies would then go via the router, but the data path accepts a local target's replies only on loopback.
      */
     private Stream<String> repliesLeaveHost(Proxy proxy, Set<Endpoint> targets) {
         Set<IpAddress.Family> crossed = SourceUses.crossedFamilies(proxy, targets);

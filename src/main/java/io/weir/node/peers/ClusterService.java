@@ -108,7 +108,6 @@ public final class ClusterService implements AutoCloseable {
         return membership;
     }
 
-    /** Returns the component that exchanges the state of targets between the engine and the peers. */
     public SharedFacts facts() {
         return facts;
     }
@@ -149,7 +148,7 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
-    /** Passes this host's addresses to flow replication, which takes over the idle connections to any new VIP. */
+    /** Reports this host's addresses to flow replication. If a VIP is new here, its idle flows are taken over. */
     public synchronized void networkChanged() {
         flows.ifPresent(thread -> thread.addresses(HostAddresses.read().ethernet().keySet().stream()
                 .filter(address -> !address.isLinkLocal())
@@ -197,7 +196,7 @@ public final class ClusterService implements AutoCloseable {
                 membership, settings.bindAddress(), new LinkSecurity(keys, settings.requireForwardSecrecy()));
     }
 
-    /** Sets the source of the "cannot take a VIP" flag that this node sends to its peers. It must not block. */
+    /** Sets the test for whether this node is unable to take a VIP. Peers get the result. The test must not block. */
     public void reportOutWhen(BooleanSupplier out) {
         isOut = out;
         membership.reportStanding(() -> new Standing(
@@ -234,7 +233,7 @@ public final class ClusterService implements AutoCloseable {
                         + " of this node: upgrade it, or give full NAT :source-addresses");
     }
 
-    /** Makes the initial sync wait for configuration revisions, for as long as the supplier returns a message. */
+    /** Keeps the initial sync waiting for as long as {@code unfetched} reports missing configuration revisions. */
     void awaitRevisions(Supplier<Optional<String>> unfetched) {
         revisions = unfetched;
     }
@@ -247,8 +246,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Waits for a configuration change. A peer's flow cannot be stored while its target or proxy is unknown here. So if
-     * the targets or proxies have changed, this method asks the peers to resend those flows.
+     * Waits for a configuration change. If the targets or proxies have changed, asks the peers to resend the flows that
+     * this node could not store earlier because it did not know their target or proxy.
      */
     private void awaitConfiguration(Engine engine, ReplicationThread replication) throws InterruptedException {
         Snapshot before = seen;
@@ -258,7 +257,7 @@ public final class ClusterService implements AutoCloseable {
         }
     }
 
-    /** Describes the peer state that this starting node still lacks; empty once the sync has finished or stalled. */
+    /** Describes what this starting node has yet to get from its peers; empty once the sync has finished or stalled. */
     public Optional<String> behind() {
         return initialSync.behind();
     }
@@ -341,9 +340,9 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Gives each node its own range of source NAT ports, in node id order. Otherwise, after a failover, a node could
-     * pick a port that its dead peer used for a connection that was not yet replicated. The ranges stay the same when a
-     * node leaves, because the targets still have connections from that node's ports.
+     * Gives each node its own range of source NAT ports, in node id order. Otherwise a node could, after a failover,
+     * pick a port that is still in use by an unreplicated connection of its dead peer. The ranges are not recomputed
+     * when a node leaves, because the targets still have connections from that node's ports.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.present());
@@ -367,7 +366,7 @@ public final class ClusterService implements AutoCloseable {
         };
     }
 
-    /** A pending reload of cluster settings. {@code apply} performs it; {@code change} is set if the keyring differs. */
+    /** A prepared reload of the cluster settings. {@code apply} performs it. {@code change} lists any key changes. */
     public record ClusterReload(Optional<Change> change, Runnable apply) {
 
         public static final ClusterReload NONE = new ClusterReload(Optional.empty(), () -> {});

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Makes a starting node wait until it has received all orphans. An orphan is a connection of an absent node that
- * survives as a replica on a peer. The peers are polled in the background. Not thread-safe.
+ * Makes a starting node wait until it has received all orphans from its peers. An orphan is a replicated connection
+ * whose owner node is absent. The peers are polled in the background. Not thread-safe.
  */
 final class OrphanWait {
 
@@ -20,7 +20,7 @@ final class OrphanWait {
     private CompletableFuture<Optional<String>> pendingQuery = CompletableFuture.completedFuture(NOT_QUERIED);
     private Optional<String> lastResult = NOT_QUERIED;
 
-    /** @param ask queries the peers and returns the reason to wait, if any; may take seconds */
+    /** @param ask asks the peers whether this node must keep waiting, and returns the reason if so; may take seconds */
     OrphanWait(Supplier<Optional<String>> ask) {
         this.ask = ask;
     }

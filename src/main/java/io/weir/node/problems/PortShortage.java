@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 /** Detects that new connections are refused for lack of source ports. Not thread-safe. */
 public final class PortShortage {
 
-    /** How long the problem stays reported after a refused SYN. It spans the pauses between a client's retries. */
+    /** How long the shortage is reported after a refused SYN. Long enough to last until the client's next retry. */
     private static final long REPORT_FOR_MS = 30_000;
 
     private final DataPathCounts counts;

@@ -86,8 +86,8 @@ public final class Reload {
     }
 
     /**
-     * Applies a configuration that was sent to the admin API. A failure does not raise the problem {@code
-     * reload_failed}, because the caller gets the error and the configuration file is not at fault.
+     * Applies a configuration that was sent to the admin API. A failure does not raise the {@code reload_failed} alert,
+     * because the API caller gets the error and the configuration file is not at fault.
      */
     List<Change> runSent(String why, Supplier<Wanted> reading) {
         return run(why, reading, (result, _) -> counts.failedForCaller(result));
@@ -186,7 +186,7 @@ public final class Reload {
         refuse(wanted, errors);
     }
 
-    /** Requires new host names to resolve. A name that is already configured may be unresolved. */
+    /** Refuses the reload if a newly added host name does not resolve. Names already in use are not checked. */
     private void requireNames(Wanted wanted, Desired running) {
         Set<String> newHosts = new HashSet<>();
         wanted.desired().proxies().stream().flatMap(Proxy::requiredHosts).forEach(newHosts::add);
@@ -242,12 +242,12 @@ public final class Reload {
             compared = Optional.empty();
         }
 
-        /** Suspends the comparison with the file during a reload, whose changes must not count as API changes. */
+        /** Suspends the comparison with the file during a reload, so that reloaded changes are not called unsaved. */
         synchronized void reloading(boolean now) {
             isReloading = now;
         }
 
-        /** Returns how the file differs from the running configuration. Empty if there is no file or revisions are on. */
+        /** Returns how the file differs from the running configuration; empty with {@code :revisions} or no file. */
         public synchronized Optional<List<Change>> toFile() {
             Desired present = running.get();
             if (!isReloading && file.isPresent() && !compared.equals(Optional.of(present))) {

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
  * @param interfaces the interfaces that the operator has attached (true) or detached (false)
  * @param facts the target state that is shared with the cluster, with timestamps
  * @param draining the peers whose connections to a drained target must end before the drain can complete
- * @param inherited the targets that {@link InheritedWeights} presumed drained after an upgrade; peers are not told
+ * @param inherited the targets that {@link InheritedWeights} assumed to be drained after an upgrade; not sent to peers
  */
 record StoredState(
         Map<ProxyTarget, Drain> drains,
@@ -97,7 +97,7 @@ record StoredState(
         return drains.containsKey(target) || forced.containsKey(target) || circuits.containsKey(target);
     }
 
-    /** Returns the target state to send to peers. Omits the drains that were only presumed after an upgrade. */
+    /** Returns the target state to send to peers. Omits drains that this node only inferred after an upgrade. */
     Conditions shareable() {
         Map<ProxyTarget, Drain> certain = new HashMap<>(drains);
         certain.keySet()

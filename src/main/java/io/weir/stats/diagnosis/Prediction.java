@@ -48,7 +48,7 @@ public record Prediction(
     /** @param owner the peer that owns the connection; empty for this node */
     public record Recorded(String state, Duration age, Duration idle, Optional<NodeId> owner) {
 
-        /** The state of an ended connection. The prediction then applies to a new connection from the same port. */
+        /** The state of an ended connection. The prediction is then made for a new connection from the same port. */
         public static final String CLOSED = "closed";
 
         boolean isClosed() {

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class MetricsTextTest {
 
     @Test
-    void non_ascii_labels_are_encoded_correctly_after_many_ascii_chunks() {
+    void non_ascii_labels_are_encoded_correctly_after_a_long_run_of_ascii_output() {
         MetricFamily family = new MetricFamily.Page().gauge("lb_test", "A test.", "name");
         for (int i = 0; i < 10_000; i++) {
             family.add(i, "plain-" + i);
@@ -26,7 +26,7 @@ class MetricsTextTest {
     }
 
     @Test
-    void a_label_that_is_longer_than_a_chunk_is_written_whole() {
+    void a_label_that_is_longer_than_the_output_buffer_is_written_whole() {
         MetricFamily family = new MetricFamily.Page().gauge("lb_test", "A test.", "name");
         for (int length = 65_400; length < 65_540; length++) {
             family.samples().clear();

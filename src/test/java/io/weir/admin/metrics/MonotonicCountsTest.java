@@ -26,14 +26,14 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void a_metric_keeps_increasing_when_its_kernel_counter_is_reset() {
+    void an_exported_metric_keeps_increasing_when_the_bpf_counter_behind_it_is_reset() {
         settle(Map.of(1, row(5, 50)));
         assertThat(settle(Map.of(1, row(1, 60)))).containsExactly(6, 110);
         assertThat(settle(Map.of(1, row(2, 70)))).containsExactly(7, 120);
     }
 
     @Test
-    void a_metric_keeps_its_value_when_it_moves_to_another_kernel_counter() {
+    void an_exported_metric_keeps_its_value_when_another_bpf_counter_starts_to_feed_it() {
         settle(Map.of(1, row(5, 50)));
         assertThat(counts.settle(Map.of())).isEmpty();
         assertThat(counts.settle(Map.of("other", Map.of(1, row(9, 9)))).get("other"))
@@ -43,7 +43,7 @@ class MonotonicCountsTest {
     }
 
     @Test
-    void a_removed_metric_restarts_from_zero_if_over_16384_others_were_removed_after_it() {
+    void the_value_of_a_removed_metric_is_forgotten_after_more_than_16384_other_metrics_are_removed() {
         settle(Map.of(1, row(5, 50)));
         for (int i = 0; i <= 16_384; i++) {
             counts.settle(Map.of("other " + i, Map.of(1, row(1, 1))));

@@ -91,7 +91,7 @@ class RoomCheckTest {
     }
 
     @Test
-    void a_group_still_fits_into_a_full_map_if_its_table_equals_an_existing_one() throws IOException {
+    void a_target_group_needs_no_space_in_a_full_bpf_map_if_it_can_share_an_existing_maglev_table() throws IOException {
         String refusal = catchThrowableOfType(CommandFailure.class, () -> program.check(file(6000, PAIR)))
                 .problems()
                 .getFirst();
@@ -112,7 +112,7 @@ class RoomCheckTest {
     }
 
     @Test
-    void doctor_reports_a_capacity_error_and_continues_its_checks() throws IOException {
+    void the_doctor_command_reports_too_many_listeners_and_continues_its_checks() throws IOException {
         Path file = Files.writeString(
                 directory.resolve("weir.edn"), """
                 {:proxies [{:name "web" :listen {:interfaces [%s] :ports [%s]} :default-target {:host "a.invalid" :port 1}}]}

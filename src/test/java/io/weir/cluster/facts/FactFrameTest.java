@@ -48,7 +48,7 @@ class FactFrameTest {
         });
     }
 
-    /** Reading a damaged frame may throw only MalformedException. If it succeeds, the result survives a round trip. */
+    /** The parser may throw only MalformedException. A frame that it accepts must survive a write and a second read. */
     @Test
     void a_randomly_damaged_frame_is_either_refused_or_survives_a_round_trip() {
         Seed.times(20_000, random -> {

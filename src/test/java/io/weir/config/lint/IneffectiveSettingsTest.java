@@ -52,7 +52,7 @@ final class IneffectiveSettingsTest {
 
     @ParameterizedTest
     @CsvSource({"50, 45, 1", "70, 30, 0", "2, 1, 0", "49, 49, 0"})
-    void unequal_weights_that_sum_to_nearly_100_get_a_note_about_percentages(int one, int other, int notes) {
+    void unequal_weights_that_look_like_percentages_but_miss_100_cause_a_note(int one, int other, int notes) {
         String proxy =
                 "{:name \"p\" :listen {:port 80} :default-target [{:ip \"10.0.0.1\" :port 80 :weight %d} {:ip \"10.0.0.2\" :port 80 :weight %d}]}";
         assertThat(IneffectiveSettings.weightNotes(Edns.desired(proxy.formatted(one, other), "")))
@@ -101,7 +101,7 @@ final class IneffectiveSettingsTest {
                 "{:circuit-breaker {:min-requests 5}} | settings.circuit-breaker: does nothing without :enabled true",
                 "{:health-check-defaults {:type :http}} | settings.health-check-defaults: a check by these never runs: write :health-check-enabled true under :settings, or give the proxy a :health-check",
             })
-    void a_settings_section_that_omits_the_key_enabled_causes_a_warning(String settings, String warning) {
+    void a_settings_section_without_enabled_true_causes_a_warning(String settings, String warning) {
         assertThat(ConfigFile.read("{:proxies []\n :settings " + settings + "}", "web.edn")
                         .warnings())
                 .containsExactly("web.edn:2: " + warning);

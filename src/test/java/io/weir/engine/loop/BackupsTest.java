@@ -27,8 +27,8 @@ class BackupsTest {
     private final Rig rig = new Rig();
 
     /**
-     * The columns are the proxy options, the events, and the targets that get connections afterwards. For target 1, the
-     * event -1 is a failure, +1 a recovery, d1 a drain and u1 an undrain.
+     * The columns are the proxy options, the events, and the numbers of the targets that get connections afterwards. An
+     * event is a symbol and a target's number: "-" is a failure, "+" a recovery, "d" a drain and "u" an undrain.
      */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -70,7 +70,7 @@ class BackupsTest {
     }
 
     @Test
-    void without_failback_a_route_stays_on_its_backup_after_a_shared_primary_recovers() {
+    void without_failback_a_route_stays_on_its_backup_even_when_another_route_uses_the_recovered_primary() {
         apply(
                 ":failback false :default-target [\"10.0.0.1:80\" {:ip \"10.0.0.3\" :port 80 :backup true}] :source-routes [{:source \"10.9.0.0/16\" :target \"10.0.0.1:80\"}]");
         happen("-1");

@@ -92,7 +92,7 @@ public final class XdpSocket implements AutoCloseable {
             for (int ring : new int[] {XDP_UMEM_FILL_RING, XDP_UMEM_COMPLETION_RING, XDP_TX_RING}) {
                 set("making a ring", ring, entries);
             }
-            // Since Linux 6.17, one call can send more than 32 frames; earlier kernels need more calls.
+            // Raise the limit of 32 frames per send call. Kernels before 6.17 refuse this, and just need more calls.
             SET.callErrno(socket.number(), SOL_XDP, XDP_MAX_TX_SKB_BUDGET, entries, Integer.BYTES);
             MemorySegment offsets = arena.allocate(OFFSETS_BYTES, 8);
             GET.checkErrno(

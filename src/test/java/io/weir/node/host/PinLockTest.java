@@ -24,7 +24,7 @@ class PinLockTest {
     }
 
     @Test
-    void a_pin_path_that_is_another_users_symlink_is_refused() throws IOException {
+    void a_bpffs_pin_path_is_refused_if_it_is_a_symlink_owned_by_another_user() throws IOException {
         Files.createSymbolicLink(PINS, Path.of("/sys/fs/bpf"));
         PinLock.acquire(PINS).close();
 

@@ -94,7 +94,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_restarted_process_detects_the_loss_of_a_VIP_if_the_vrrp_role_is_unchanged() {
+    void after_a_restart_weir_still_detects_a_lost_VIP_if_its_vrrp_role_is_unchanged() {
         poll(PAIRED, Map.of("clients", MASTER), host(VIP, ROUTED));
         start(true);
         assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
@@ -130,7 +130,7 @@ class MissingVipsTest {
     }
 
     @Test
-    void a_node_without_a_vrrp_role_does_not_report_a_VIP_that_another_host_has() {
+    void a_node_without_a_vrrp_role_does_not_report_a_VIP_as_missing_if_another_host_has_it() {
         assertThat(poll(PAIRED, Map.of(), host())).isEmpty();
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .isEmpty();
