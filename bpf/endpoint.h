@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Handles nodes that are themselves the server or the client of a connection that a peer forwards. Such a node has a
- * shadow (a replica of the peer's flow), and the packets of the node's own socket match that shadow. Normally a packet
- * that matches a shadow indicates a failover. The packets of the node's own socket are an exception, so they must not
- * make the node take the connection over.
+ * Handles a node that also runs the server or the client of a connection that a peer forwards. The node has a shadow (a
+ * replica of the peer's flow) for that connection. Normally a packet that matches a shadow indicates a failover, and
+ * makes the node take the connection over. The packets of the local server or client also match the shadow, but they
+ * must not cause a takeover.
  *
  * After the VIP has moved, a NAT flow may have its server on one node and its VIP on another. Then the node with the
  * VIP translates the requests, and the server's node translates the replies.
  *
- * This code asks the kernel's routing table whether this host has the VIP. A map could be out of date, because the VIP
- * can move while the node's process is not running.
+ * To find out whether this host has the VIP, this code asks the kernel's routing table. A BPF map could be out of date,
+ * because the VIP can move while the Weir process is not running.
  */
 #ifndef WEIR_ENDPOINT_H
 #define WEIR_ENDPOINT_H
@@ -51,8 +51,8 @@ __noinline bool leaves_by_gateway(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether a flow's listener uses full NAT. The servers of such a listener need not route their replies through the node
- * that has the VIP.
+ * Whether the flow's listener uses full NAT. If it does, the listener's servers need not use the node that has the VIP
+ * as their gateway.
  */
 __noinline bool has_full_nat_listener(struct flow_entry *entry)
 {
@@ -64,15 +64,17 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether a reply from a server on this host must leave untranslated, because the node that receives it will translate
- * it.
+ * Whether a reply from a server on this host must leave untranslated, because the node that receives the reply will
+ * translate it. There are two cases:
  *
- * This is true of every full-NAT reply. It is also true if the listener uses plain NAT and the flow was replicated from
- * the peer that has the VIP. The servers use that peer as their gateway, so the reply will pass through it. A full-NAT
- * listener can have plain NAT flows too. The result is false for those, because their replies pass through no other
- * node.
+ * 1. The flow uses full NAT.
+ * 2. The listener uses plain NAT, and the flow was replicated from the peer that has the VIP. That peer is the servers'
+ *    gateway, so the reply will pass through it.
  *
- * The scratch memory must hold the reply's flow and rewrite.
+ * A full-NAT listener can also have plain NAT flows. For these flows the result is false, because their replies pass
+ * through no other node.
+ *
+ * "scratch" must hold the reply's flow and rewrite.
  */
 static __always_inline bool is_translated_elsewhere(hook_context *context, struct scratch *scratch)
 {
@@ -85,14 +87,14 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
 }
 
 /*
- * Whether a client's DSR packet must go to the server on this host instead of being balanced. There are two cases:
+ * Whether a client's direct server return (DSR) packet must go to the server on this host instead of being balanced. In
+ * DSR, every server has the VIP as a local address. There are two cases:
  *
- * 1. The frame's source MAC belongs to another server of the VIP. That server has the VIP as a local address, so its
- *    kernel never routes packets for the VIP onwards. The packet can only have come from Weir on that server, which has
- *    already chosen this host as the target.
+ * 1. The frame's source MAC belongs to another server of the VIP. That server's kernel never forwards packets for the
+ *    VIP. So the sender must be Weir on that server, which has already chosen this host as the target.
  *
- * 2. A client on this host uses the VIP as its source address. Every other server also has the VIP as a local address,
- * so its replies would never reach that client.
+ * 2. A client on this host uses the VIP as its source address. Any other server would deliver its replies to itself, so
+ *    they would never reach the client.
  */
 __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 {
@@ -110,8 +112,8 @@ __noinline bool is_for_own_server(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether a DSR packet that has no flow must go to the server on this host instead of being balanced. The parameter
- * "service" is the packet's listener, or NULL.
+ * Whether a packet that matches no flow must be delivered to the direct server return (DSR) server on this host instead
+ * of being balanced. "service" is the packet's listener, or NULL.
  */
 static __always_inline bool bypasses_listener(hook_context *context, struct packet *packet,
 					      const struct service *service)

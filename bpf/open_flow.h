@@ -43,7 +43,10 @@ static __always_inline enum reason flow_begin(hook_context *context, struct scra
 	return mode_is_plain_listener(&scratch->service) ? REASON_NONE : mode_choose(context, scratch);
 }
 
-/* After a retransmitted SYN, the handshake's duration is ambiguous and is not measured (Karn's algorithm). */
+/*
+ * Cancels the latency measurement of a handshake whose SYN was retransmitted. The SYN-ACK could answer either SYN, so
+ * the result would be ambiguous (Karn's algorithm).
+ */
 static __always_inline void note_repeated_syn(struct flow_entry *entry)
 {
 	if (entry->flow.state == FLOW_SYN_SENT && entry->flow.syn_time) {
@@ -89,8 +92,8 @@ static __always_inline enum insert_result half_open_insert(struct flow_entry *en
 }
 
 /*
- * Assigns the entry to a target, and returns true if that target is unusable: either it cannot answer the client, or it
- * already has a connection from the client's address and port through another VIP.
+ * Assigns scratch->entry to the target with this index. Returns true if the target is unusable for one of two reasons:
+ * it cannot answer the client, or the client's address and port already have a flow to it through another VIP.
  */
 static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 index)
 {
@@ -117,12 +120,12 @@ static __always_inline bool may_move(const struct packet *packet, const struct f
 
 /*
  * Handles a retransmitted SYN or a further datagram of a half-open flow. "chosen" is the target that a new flow would
- * get. The flow moves to another target in these cases:
- * - Its target accepts no more connections.
- * - A retry is due, because its target has refused the SYN or has not answered.
- * - The same client port is already connected to its target through another VIP.
- * - The same client port is connected to its target directly, bypassing the VIP. That connection may have ended by now,
- *   so the flow keeps its target if no other target is usable.
+ * get. The flow moves from its current target to another one in these cases:
+ * - The current target accepts no more connections.
+ * - A retry is due, because the current target has refused the SYN or has not answered.
+ * - The client already has a connection from the same port to the current target, through another VIP.
+ * - The client had a direct connection from the same port to the current target, bypassing the VIP. The direct
+ *   connection may have ended by now, so the flow keeps the current target if no other target is usable.
  */
 __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 {
@@ -169,11 +172,12 @@ static __always_inline enum step refuse_opening(struct scratch *scratch, enum re
 }
 
 /*
- * Opens the flow whose key is in scratch->entry.
+ * Creates a half-open flow for the addresses and ports in scratch->entry.
  *
- * The same client address and port may already have a confirmed flow to the same target through another VIP. Replies
- * would then match both flows, and the older flow would get them. To save a lookup per SYN during a flood, this
- * conflict is not checked for the first packet. It is checked on a retransmission and when the flow is confirmed.
+ * The same client address and port may already have a confirmed flow to the same target through another VIP. The
+ * target's replies would then match both flows, and the older flow would get them. This function does not look for such
+ * a conflict on a flow's first packet, to save one lookup per SYN during a flood. The conflict is detected later, on a
+ * retransmission or when the flow is confirmed.
  */
 __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 {
@@ -218,8 +222,8 @@ __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * Assigns the entry to the target with this index, and returns whether that target is usable. "skipped" packs the
- * 16-bit indices of two targets that must not be used.
+ * Assigns scratch->entry to the target with this index, and returns whether that target is usable. The upper and lower
+ * 16 bits of "skipped" each hold the index of a target that must not be used.
  */
 __noinline bool try_other_target(struct scratch *scratch, __u32 index, __u32 skipped, __u32 retries)
 {
@@ -241,8 +245,8 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 	retries = retries_of(&scratch->entry.flow);
 	if (retries && scratch->service.flags & SERVICE_STORED) {
 		/*
-		 * Since this flow's first SYN, another connection may have bound the client to a different target in
-		 * the session persistence table. Try that target first.
+		 * This is a retry. Since the flow's first SYN, another connection from the same client may have stored
+		 * a different target in the session persistence table. Try the stored target first.
 		 */
 		int stored = persistent_target(&scratch->packet, &scratch->service, &scratch->choice);
 
@@ -263,7 +267,10 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 	return false;
 }
 
-/* Stops trying other targets after a refused SYN. If the current target refuses again, the client gets the refusal. */
+/*
+ * Disables further retries for a flow whose SYN was refused, because no other target is usable. If the current target
+ * refuses the next SYN too, its RST is forwarded to the client.
+ */
 static __always_inline void end_retries(struct flow_entry *entry)
 {
 	if (!(entry->flow.answered & ANSWERED_REFUSED))
@@ -282,8 +289,8 @@ static __always_inline void count_retry(__u32 proxy, __u32 target, bool was_sile
 }
 
 /*
- * Reopens the flow with another target. The caller sets scratch->reason to say what happens if no other target is
- * usable. With REASON_NONE, the flow keeps its target. With any other reason, the packet is refused.
+ * Reopens the flow with another target. If no other target is usable, the outcome depends on scratch->reason, which the
+ * caller sets. With REASON_NONE, the flow keeps its current target. With any other value, the packet is refused.
  */
 __noinline enum step reselect_target(hook_context *context, struct scratch *scratch)
 {
@@ -324,7 +331,7 @@ __noinline enum step reselect_target(hook_context *context, struct scratch *scra
 	return STEP_TRACK_UNCONFIRMED_REQUEST;
 }
 
-/* Inserts a flow that needs a source port. The port is reserved first, so that two records never have the same port. */
+/* Inserts a flow that needs a NAT source port. The port is reserved first, so that no two flows get the same one. */
 __noinline enum step take_port(hook_context *context, struct scratch *scratch)
 {
 	const struct settings *settings = settings_find();

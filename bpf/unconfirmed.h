@@ -34,9 +34,9 @@ static __always_inline struct flow_entry *packet_key(struct scratch *scratch, en
 }
 
 /*
- * Whether a target's packet matches this half-open flow, but belongs to a direct connection. The client has opened such
- * a connection from the same port to the target's own address, bypassing the VIP. If so, the flow is marked, so that
- * its retransmitted SYN goes to another target.
+ * Whether a target's packet matches this half-open flow, but really belongs to a direct connection: one that the client
+ * opened from the same port to the target's own address, bypassing the VIP. If so, this function marks the flow, so
+ * that the client's retransmitted SYN goes to another target.
  */
 static __always_inline bool collides_with_direct(hook_context *context, struct packet *packet, struct flow_entry *entry)
 {
@@ -51,8 +51,8 @@ static __always_inline bool collides_with_direct(hook_context *context, struct p
 }
 
 /*
- * Whether another CPU has just confirmed the entry's flow. A packet looks first for a confirmed flow and then for a
- * half-open flow. Both lookups miss a flow that is confirmed between them.
+ * Whether another CPU has just confirmed the entry's flow. The data path looks up a packet's flow twice: first among
+ * the confirmed flows, then among the half-open flows. If the flow is confirmed between the two lookups, both miss it.
  */
 static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 {
@@ -60,8 +60,8 @@ static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 }
 
 /*
- * Whether a reply may belong to a flow that is missing only because an upgrade is still copying the old flow table.
- * Such a reply must not reach the kernel, which has no socket for it and would answer with an RST.
+ * Whether a packet that matches no flow may be a target's reply whose flow an upgrade has not yet copied from the old
+ * flow table. The packet must not reach the kernel, which has no socket for it and would answer with an RST.
  */
 static __always_inline bool may_await_upgrade(const struct packet *packet, const struct settings *settings)
 {
@@ -100,9 +100,9 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 }
 
 /*
- * Whether a client's packet belongs to this half-open flow rather than to a peer's flow with the same key. The peer's
- * flow always wins over a flow that was adopted mid-stream, because an adopted flow's target is only a guess from the
- * hash.
+ * A client's packet may match both this half-open flow and the replica of a peer's flow. Returns whether the packet
+ * belongs to the half-open flow. The result is false if this node adopted the half-open flow mid-stream, because the
+ * target of an adopted flow is only a guess from the hash.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)
@@ -130,8 +130,8 @@ __noinline enum step find_shadow_of_request(hook_context *context, struct scratc
 	     belongs_to_half_open_flow(context, packet, &scratch->entry.flow)))
 		return STEP_OPEN_FLOW;
 	/*
-	 * If this node does not have the flow's target, a TCP flow cannot continue, but a UDP flow can get another
-	 * target.
+	 * The replica's target may not be configured on this node. A TCP flow cannot continue then, but a UDP flow can
+	 * get another target.
 	 */
 	if (!shadow_resolve_target(shadow))
 		return is_udp(packet) ? STEP_OPEN_FLOW : refuse(scratch, REASON_NO_TARGET);
@@ -247,8 +247,9 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 
 /*
  * Marks a flow whose reply has failed the reverse path check: the reply did not arrive on the interface that leads to
- * the target. The reply may be forged, so the flow stays half open. The flow does get the longer timeout of an
- * established flow. An attacker cannot use this to fill the table, because half-open flows can always be evicted.
+ * the target. The reply may be forged, so the flow stays half open. But it may also be genuine, so the flow gets the
+ * longer timeout of an established flow. An attacker cannot fill the table this way, because half-open flows can always
+ * be evicted.
  */
 static __always_inline void note_unproven_reply(const struct packet *packet, struct flow_entry *entry)
 {

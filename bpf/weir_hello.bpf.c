@@ -36,7 +36,10 @@ static __always_inline const struct route *hook_route(void)
 	return binding && binding->has_route ? &binding->route : NULL;
 }
 
-/* Implements the parsing step of balance(). There is nothing to do, because bind() has already parsed the packet. */
+/*
+ * balance() calls this function to parse a packet. In this program there is nothing to do, because bind() has already
+ * parsed the packet before balance() runs.
+ */
 static __always_inline enum step hook_parse(hook_context *context, struct scratch *scratch, bool egress)
 {
 	(void)context;
@@ -60,8 +63,8 @@ static __always_inline bool flow_may_appear(struct scratch *scratch)
 }
 
 /*
- * Rejects a packet that balance() has refused. The packet may be the SYN that this program generated to connect a
- * client to its target. The client's handshake is complete by then, so this function resets the client's connection.
+ * Rejects a packet that balance() has refused. The packet may be a SYN that this program generated for a target, after
+ * SNI routing had completed the client's handshake. In that case, this function resets the client's connection.
  */
 __noinline int bind_reject(hook_context *context, struct scratch *scratch)
 {
@@ -165,8 +168,8 @@ __noinline enum bind_step classify_packet(hook_context *context, struct scratch 
 		if (binding->flags & SERVICE_SNI)
 			return BIND_ANSWER_SYN;
 		/*
-		 * The listener has no SNI routes now, but may have had some. Remove any half-open flow that SNI routing
-		 * left for this client port.
+		 * The listener has no SNI routes, but a configuration change may have just removed them. Delete any
+		 * half-open flow that SNI routing created for this client address and port before the change.
 		 */
 		record_remove(&scratch->entry, HALF_OPEN);
 		return BIND_BALANCE;
@@ -215,8 +218,8 @@ static __always_inline enum bind_step bind(hook_context *context, struct scratch
 }
 
 /*
- * Reports a client that bind() refused before a flow was created for it. The client's addresses and ports are still in
- * scratch->entry, because a refusal is always the last step.
+ * Reports a client that SNI routing refused before a flow was created for it. scratch->entry still holds the client's
+ * addresses and ports, because no step that could overwrite them runs after a refusal.
  */
 static __always_inline void report_refused_client(struct scratch *scratch, const struct hello_scratch *binding)
 {

@@ -83,19 +83,20 @@ struct target_counters {
 	__u64 packets[2]; /* by enum direction */
 	__u64 bytes[2];
 	struct hop hop;	  /* the next hop to the target, shared by its flows and looked up once a second */
-	__u32 hop_checked; /* when the hop was looked up */
-	__u32 hop_arrival; /* the incoming interface of the packet that caused the lookup */
-	__u32 proxies[PROXY_SLOTS]; /* the IDs of the first proxies that sent traffic to this target, see count_traffic(); 0: a free slot */
-	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* the packets and bytes of each proxy in the array "proxies" */
+	__u32 hop_checked; /* when "hop" was looked up */
+	__u32 hop_arrival; /* the incoming interface of the packet for which "hop" was looked up */
+	/* The IDs of the first proxies that sent traffic to this target, or 0 if unused. See count_traffic(). */
+	__u32 proxies[PROXY_SLOTS];
+	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* element i counts the traffic of proxies[i] */
 	__u64 connections;	  /* the total number of flows that have been confirmed */
 	__s64 active;		  /* the current number of established and closing flows; for open connections, see struct load */
-	__s64 half_open;	  /* the current number of unconfirmed flows, including those in FLOW_GUEST */
+	__s64 half_open;	  /* currently unconfirmed flows, including those that a full table left unconfirmed */
 	__u64 syns;		  /* new TCP connections sent to the target, not counting retransmissions */
 	__u64 handshakes;	  /* completed handshakes */
 	__u64 handshake_resets;	  /* SYNs that the target answered with an RST */
 	__u64 handshake_timeouts; /* handshakes that were not completed in time */
 	__u64 early_resets;	  /* connections that the target reset within a second of the handshake */
-	struct handshake_counts proxy_handshakes[PROXY_SLOTS]; /* the handshakes of each proxy in the array "proxies" */
+	struct handshake_counts proxy_handshakes[PROXY_SLOTS]; /* element i counts the handshakes of proxies[i] */
 };
 WEIR_ASSERT_SIZE(struct target_counters, 280);
 
@@ -119,10 +120,11 @@ WEIR_ASSERT_SIZE(struct connection_key, 8);
 struct connection_counts {
 	__u64 opened; /* the total number of flows that have been confirmed */
 	__s64 active; /* established and closing flows */
-	__s64 open;   /* open connections, see is_open() in flow/state.h */
+	__s64 open;   /* connections that have been neither closed nor reset; see is_open() in flow/state.h */
 	__s64 ports;  /* the number of source ports that are in use by established flows, and so are unavailable to new flows */
-	struct flow_totals traffic; /* the proxy's traffic, if target_counters.proxy_traffic has no slot for it */
-	struct handshake_counts handshakes; /* the proxy's handshakes, if target_counters has no slot for the proxy */
+	/* This proxy's traffic and handshakes. Used only if the proxy is not listed in target_counters.proxies. */
+	struct flow_totals traffic;
+	struct handshake_counts handshakes;
 };
 WEIR_ASSERT_SIZE(struct connection_counts, 104);
 

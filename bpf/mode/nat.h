@@ -140,8 +140,8 @@ static __always_inline void note_syn_ack(hook_context *context, const struct pac
 }
 
 /*
- * Applies a reply to its half-open flow, and returns whether it confirms the flow. A flow that was adopted mid-stream
- * is confirmed by any reply except a SYN-ACK or an RST.
+ * Updates a half-open flow for a target's reply, and returns whether the reply confirms the flow. If this node never
+ * saw the flow's handshake, any reply except a SYN-ACK or an RST confirms the flow.
  */
 static __always_inline bool nat_reply_confirms(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry, const struct settings *settings)

@@ -18,9 +18,9 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 }
 
 /*
- * Returns how to send a packet to a link-local target, as a reason code. A packet that only the kernel's stack could
- * handle, such as an oversized one, is dropped. The stack cannot deliver it, because the stack would look for a
- * link-local address on the packet's incoming interface, not on the target's interface.
+ * Returns the reason code that decides how a packet is sent to a link-local target. A packet that would need the
+ * kernel's stack, such as an oversized one, gets a code that drops it. The stack could not deliver the packet anyway:
+ * it would look for the link-local address on the incoming interface, not on the target's interface.
  */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
@@ -49,8 +49,8 @@ static __always_inline enum reason hop_obstacle(const struct packet *packet, con
 }
 
 /*
- * Whether output/fragmentation.h can make a packet fit an MTU. A GSO packet of UDP holds several datagrams, which
- * cannot be separated here.
+ * Whether the code in output/fragmentation.h can split this packet to fit an MTU. It cannot split a UDP GSO packet,
+ * which holds several datagrams.
  */
 static __always_inline bool may_fragment(const struct packet *packet)
 {
@@ -83,10 +83,13 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Whether a reply that cannot be redirected is passed to the kernel's stack untranslated. There are three cases:
+ * Whether a reply that cannot be redirected must be passed to the kernel's stack without being translated first. There
+ * are three cases:
  *
- * - The stack will reject the reply with an ICMP error to its source. That source must be the target, not the VIP.
- * - weir_egress will translate the reply on the outgoing interface. This requires that no tunnel header hides it.
+ * - The stack will reject the reply, and send an ICMP error to the reply's source address. The error must go to the
+ *   target, so that address must not be changed to the VIP.
+ * - The program weir_egress will translate the reply on the outgoing interface. It can do so only if the reply is not
+ *   encapsulated in a tunnel there.
  * - The VIP is an address of this host. After translation, the reply would have a local source address, and the kernel
  *   would drop it as a martian.
  */
@@ -99,7 +102,10 @@ static __always_inline bool is_translated_at_egress(const struct packet *packet,
 	       is_own_address(packet->family, rewrite->source.address);
 }
 
-/* Maps an obstacle (the reason why a packet cannot be redirected) to the equivalent reason for a reply. */
+/*
+ * Takes the reason why a packet cannot be redirected ("obstacle"), and returns the reason code to use if the packet is
+ * a target's reply. For example, REASON_TTL_EXCEEDED becomes REASON_REPLY_TTL_EXCEEDED.
+ */
 static __always_inline enum reason reply_obstacle(const struct packet *packet, const struct rewrite *rewrite,
 						  const struct hop *hop, enum reason obstacle)
 {

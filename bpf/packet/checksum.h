@@ -27,9 +27,9 @@ static __always_inline __u16 checksum_fold(__u64 sum)
 }
 
 /*
- * Whether checksum_fold(sum) would equal "value", treating 0 and 0xffff as equal. That is the case if sum - value is
- * divisible by 0xffff. Multiplying by the modular inverse of 0xffff tests this in fewer instructions than folding
- * needs.
+ * Whether checksum_fold(sum) would equal "value", treating 0 and 0xffff as equal. The two are equal exactly if sum -
+ * value is divisible by 0xffff. Divisibility is tested by multiplying by the modular inverse of 0xffff, which takes
+ * fewer instructions than folding the sum.
  */
 static __always_inline bool checksum_folds_to(__u64 sum, __u16 value)
 {

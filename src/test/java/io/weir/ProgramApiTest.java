@@ -27,7 +27,7 @@ class ProgramApiTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"0.1.0", "dce33878"})
-    void the_api_of_each_release_is_unchanged(String release) throws IOException {
+    void no_public_member_of_an_earlier_release_has_been_removed(String release) throws IOException {
         List<String> released =
                 Files.readAllLines(Path.of("src/test/resources/io/weir/program-api-" + release + ".txt"));
 

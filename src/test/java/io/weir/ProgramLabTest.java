@@ -21,9 +21,9 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests starting and stopping Weir as a separate process, including the error messages. The process has only the
- * capabilities that it needs. The tests run in order, and one test's process takes over the data path that an earlier
- * one left.
+ * Tests starting and stopping Weir as a separate process, including the error messages. The process has only the Linux
+ * capabilities that it needs. The tests must run in order, because one test reuses the BPF programs and maps that an
+ * earlier test left in the kernel.
  */
 @Tag("lab")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -33,7 +33,7 @@ class ProgramLabTest {
             "weir-test-program-" + ProcessHandle.current().pid();
     private static final Path BPF = Path.of("/sys/fs/bpf", NAMESPACE);
 
-    /** The default pin path, as it appears outside of the mount namespace of {@link #weir}. */
+    /** The directory that Weir sees as its default pin path, /sys/fs/bpf/weir, because of a bind mount. */
     private static final Path PINS = BPF.resolve("weir");
 
     private static final List<String> FEW_CAPABILITIES =
@@ -123,8 +123,8 @@ class ProgramLabTest {
     }
 
     /**
-     * Starts Weir in the namespace. Without a configuration file, Weir uses the default pin path and /run/weir. The
-     * test mounts its own directories on both, to stay isolated from the host.
+     * Starts Weir in the test's network namespace. Without a configuration file, Weir writes to /sys/fs/bpf and
+     * /run/weir. Private directories are mounted on both paths, to isolate the test from the host.
      */
     private static Program weir(String... arguments) throws IOException {
         String mounts = "mkdir -p /run/weir; mount --bind %s /run/weir; mount --bind %s /sys/fs/bpf; exec \"$@\""

@@ -75,7 +75,7 @@ final class Askers implements AutoCloseable {
                 readAnswer(in);
                 answered.incrementAndGet();
             }
-            // A client that is late catches up a little, but does not send all missed requests at once.
+            // A client that has fallen behind makes up for at most ten missed requests, to avoid a large burst.
             next = Math.max(next + pause, System.nanoTime() - 10 * pause);
             LockSupport.parkNanos(next - System.nanoTime());
         }

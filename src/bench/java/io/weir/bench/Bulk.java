@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 /** Measures one TCP stream of iperf3 from the client's namespace. */
 final class Bulk {
 
-    /** How often iperf3 is tried. After a test, the iperf3 server is briefly busy and refuses the next test. */
+    /** The maximum number of attempts to run iperf3. After one test, its server briefly refuses the next test. */
     private static final int TRIES = 10;
 
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * The configuration changes to measure. Each is applied to {@link LargeConfig#large} through both the Java API and the
- * admin API.
+ * The configuration changes whose duration is measured. Each change is applied to the configuration of {@link
+ * LargeConfig#large}, through both the Java API and the admin API.
  */
 final class ChangeKinds {
 

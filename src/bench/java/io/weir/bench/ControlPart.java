@@ -15,8 +15,9 @@ import java.util.OptionalInt;
 import java.util.function.Consumer;
 
 /**
- * Runs a {@link ControlBenchmark} with this tree's program, alternating with the program of another checkout if there
- * is one. The same code measures both, so the figures are comparable even if the other tree lacks this benchmark.
+ * Runs a {@link ControlBenchmark} on this Weir build. If {@code other} names a second build to compare with, the two
+ * builds are measured alternately. This source tree's benchmark code measures both builds, so the figures are
+ * comparable, and the second build need not contain the benchmark.
  *
  * @param onlySize a size to measure in place of the benchmark's own sizes
  */
@@ -27,12 +28,12 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     private static final String WEIR = ControlBenchmark.WEIR;
 
-    /** The largest factor by which a time may grow when the size grows tenfold. */
+    /** The largest factor by which a measured time may grow when the benchmark's input becomes ten times as large. */
     private static final double MOST_GROWTH = 12;
 
     private static final int LONGEST_NOTE = 300;
 
-    /** The checkout to compare with, and how often each program runs. */
+    /** The source tree of another Weir version to compare with, and how many times each version is measured. */
     record Other(Checkout checkout, int rounds) {}
 
     @Override
@@ -55,7 +56,7 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // tenths.get(size) returns the rows that were measured for a tenth of that size, to check how the times grow.
+        // Maps a size to the results for one tenth of that size. They are used to check how the times scale.
         Map<Integer, List<Row>> tenths = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);
@@ -92,9 +93,9 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
     }
 
     /**
-     * Measures the other checkout once, and adds the result to {@code rounds}. Returns the error message if that fails,
-     * and otherwise an empty string. A failure is tolerated, because an older revision may not support this size. But
-     * it is thrown if the other checkout is the release that the goals are based on.
+     * Measures the Weir build to compare with ({@code checkout}) once, and adds the result to {@code rounds}. Returns
+     * an empty string on success, and otherwise the error message, because an older build may not support this size.
+     * The error is thrown instead if that build is the baseline release of the performance goals.
      */
     private String measureOther(Checkout checkout, int size, Effort effort, List<List<Row>> rounds) throws Exception {
         try {
@@ -114,7 +115,10 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
         return rounds.stream().map(round -> round.get(row)).toList();
     }
 
-    /** Combines the rounds of one row. {@code theirs} is empty if no other checkout was measured. */
+    /**
+     * Combines the repeated measurements of one report row. {@code ours} are the results of this Weir build. {@code
+     * theirs} are the results of the build to compare with, and are empty if there are none.
+     */
     private Row row(List<Row> ours, List<Row> theirs, int size) {
         Row last = ours.getLast();
         Map<String, Samples> values = new LinkedHashMap<>(Map.of(WEIR, allSamples(ours)));

@@ -8,9 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Measures the time that one CPU spends on the benchmark. It adds the CPU time of the calling thread, which includes
- * the kernel's processing of the packets it sends, to that of the CPU's ksoftirqd. Other threads are not counted, so
- * their load does not affect the result.
+ * Measures the time that one CPU spends on the benchmark. The result is the sum of two CPU times: that of the calling
+ * thread, and that of the CPU's ksoftirqd. The calling thread's time includes the kernel's processing of the packets
+ * that the thread sends. Other threads are not counted, so their load does not affect the result.
  *
  * @param wall whether to use the wall clock instead. This is needed with CONFIG_IRQ_TIME_ACCOUNTING, where packet
  *     processing is not charged to any thread

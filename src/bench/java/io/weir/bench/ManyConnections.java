@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalDouble;
 
-/** Measures operations whose time grows with the number of connections: a node joining, and listing connections. */
+/** Measures two operations that take longer with more connections: joining a cluster, and listing connections. */
 final class ManyConnections implements ControlBenchmark {
 
     private static final int MILLION = 1_000_000;

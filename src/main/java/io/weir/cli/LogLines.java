@@ -59,7 +59,7 @@ public final class LogLines extends LayoutBase<ILoggingEvent> {
         };
     }
 
-    /** @param stream the value of JOURNAL_STREAM: the device and inode of the journal's socket, as in 8:10482 */
+    /** Whether {@code descriptor} is the systemd journal. {@code stream} is $JOURNAL_STREAM, as "device:inode". */
     static boolean isJournal(@Nullable String stream, Path descriptor) {
         if (stream == null) {
             return false;

@@ -126,7 +126,7 @@ final class MessageAllowlist {
         return Optional.ofNullable(NUMBERS.get(value.getClass()));
     }
 
-    /** Creates an empty instance of a class, to be filled by deserialization. */
+    /** Creates an empty instance of the allowed class at index {@code number}. Deserialization then fills it. */
     static Externalizable create(int number) {
         if (number < 0 || number >= CONSTRUCTORS.size()) {
             throw new IllegalArgumentException("no class has the number " + number);
@@ -150,12 +150,12 @@ final class MessageAllowlist {
         return constants[ordinal];
     }
 
-    /** Whether the nth object field of this type may be null. */
+    /** Whether the object field at index {@code nth} in the serialized form of {@code type} may be null. */
     static boolean mayBeNull(Class<?> type, int nth) {
         return type == Message.class || type == PING_DATA && nth >= 2;
     }
 
-    /** Whether every int in the serialized form of {@code type} is an element count, which the reader validates. */
+    /** Whether every int in a serialized {@code type} is a collection size. Deserialization validates such sizes. */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;
     }

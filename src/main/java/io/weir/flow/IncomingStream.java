@@ -45,12 +45,12 @@ final class IncomingStream {
     private boolean asking;
     private long lostAt;
 
-    // The counters of ReplicationStatus.
+    // Statistics that ReplicationStatus reports.
     long bytesReceived;
     long repairs;
     long restarts;
 
-    /** Counts the frames of the initial sync, including HELLO frames that the peer repeats before it starts. */
+    /** Grows while the initial sync advances: counts its frames, and the HELLOs that the peer repeats before it. */
     long progress;
 
     IncomingStream(NodeId owner, Shadows shadows, FlowOwners owners, Consumer<FlowFrame.Answer> answers, long now) {
@@ -79,7 +79,7 @@ final class IncomingStream {
         return isInSync() && state != State.REPAIRING && !flows.requests().lacksFlows();
     }
 
-    /** Handles a new connection to the peer. Resets the clock offset, and repeats the last ACK in case it was lost. */
+    /** Handles a reconnect: resets the network delay estimate, and resends the last ACK in case it was lost. */
     void up() {
         delay = new TransitDelay();
         if (state != State.LOST && applied > 0) {
@@ -106,7 +106,8 @@ final class IncomingStream {
         if (state == State.SILENT) {
             return;
         }
-        agreed = false; // request checksums only in state LIVE, because a running transfer ends with one anyway
+        agreed = false;
+        // Request checksums only in state LIVE. In other states, the next transfer ends with a checksum anyway.
         if (state == State.LIVE) {
             answers.accept(new FlowFrame.Differ(stream));
         }
@@ -178,7 +179,7 @@ final class IncomingStream {
         answers.accept(new FlowFrame.Ack(stream, applied));
     }
 
-    /** Handles a peer that has disabled replication. Its flows are dropped, and the stream counts as in sync. */
+    /** Handles a peer that has disabled replication: deletes its replicas, and marks the stream as in sync. */
     private void onSilence() {
         if (state == State.SILENT) {
             return;
@@ -241,7 +242,7 @@ final class IncomingStream {
         }
     }
 
-    /** Asks the peer to resend the flows that are due for a retry. Flows are requested by hash bucket. */
+    /** Asks the peer to resend flows whose replicas are missing or wrong. Flows are requested by hash bucket. */
     void tick(long now) {
         if (state != State.LIVE || asking && now - askedAt < ASK_AGAIN_NANOS) {
             return;
@@ -250,7 +251,7 @@ final class IncomingStream {
         asking = !due.isEmpty();
         if (asking) {
             askedAt = now;
-            // Resend this node's copies of the flows that both nodes forward, so that the peer sees the conflict too.
+            // Both nodes may claim to forward the same flow. Resend this node's claims, so that the peer notices too.
             owners.resend(owner, flows.requests().settle(now));
             answers.accept(new FlowFrame.Ask(stream, due));
         }

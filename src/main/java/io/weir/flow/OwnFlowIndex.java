@@ -9,8 +9,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Stores a hash of each flow that this node owns. The hashes yield checksums, with which peers verify their replicas.
- * Flow events and table scans update the index. It is complete from the end of a scan until an event is lost.
+ * Stores a hash of each flow that this node owns. Peers verify their replicas against checksums of these hashes. Flow
+ * events and table scans update the index. It is complete only if no flow event has been lost since the last scan.
  */
 final class OwnFlowIndex {
 
@@ -18,10 +18,10 @@ final class OwnFlowIndex {
 
     private final FlowFingerprintSet flows;
 
-    /** The flows of each kind except PLAIN, so that checksums can omit the kinds that an older peer cannot store. */
+    /** Flows that need a newer Weir feature, by kind. Checksums for an older peer omit the kinds that it lacks. */
     private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
-    /** Creates a set for {@link #special}. It is stored in a field, because creating a lambda per flow is slow. */
+    /** The factory for the values of {@link #special}. It is a field, to avoid allocating a lambda per flow. */
     private final Function<FlowKind, FlowFingerprintSet> makeSpecial;
 
     /** The number of flows opened so far, indexed by the ordinal of their {@link FlowKind}. */

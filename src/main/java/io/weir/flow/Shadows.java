@@ -36,8 +36,8 @@ public interface Shadows {
     void handOver(NodeId from, NodeId to, List<FlowRecord> flows);
 
     /**
-     * Removes the replicas of {@code owner} that match {@code gone}, and returns their number. This scans the whole
-     * table. During the scan, {@code gone} may call {@link #handOver} for replicas that it has already tested.
+     * Removes the replicas of the peer {@code owner} that match {@code gone}, and returns their number. This scans the
+     * whole table. The predicate may call {@link #handOver} during the scan, but only for replicas that it has seen.
      */
     long removeIf(NodeId owner, Predicate<FlowRecord> gone);
 
@@ -74,7 +74,7 @@ public interface Shadows {
     /**
      * The result of {@link #put}.
      *
-     * @param stored the number of flows that were stored as replicas, including flows that this node gave up
+     * @param stored the number of flows now stored as replicas, including local flows that the peer has taken over
      * @param kept the flows that were not stored, because this node keeps forwarding them itself
      * @param refused the flows that did not fit into the table
      * @param unknown the stored flows whose target or proxy is not configured here

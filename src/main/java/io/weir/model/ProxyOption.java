@@ -45,7 +45,7 @@ public final class ProxyOption<T> {
     public static final ProxyOption<Optional<Boolean>> CROSS_FAMILY =
             new ProxyOption<>("crossFamily", Optional.empty());
 
-    /** Whether each UDP datagram selects its own target. It has no effect with {@link #STORED_PERSISTENCE}. */
+    /** Whether a target is chosen for each UDP datagram, not per flow. Ignored with {@link #STORED_PERSISTENCE}. */
     public static final ProxyOption<Boolean> PER_DATAGRAM = new ProxyOption<>("perDatagram", false);
 
     /** The source NAT addresses. Default: {@link Settings#sourceAddresses}. With an empty list, Weir chooses them. */
@@ -73,13 +73,13 @@ public final class ProxyOption<T> {
     public static final ProxyOption<Optional<HealthCheck>> HEALTH_CHECK =
             new ProxyOption<>("healthCheck", Optional.empty());
 
-    /** Overrides {@link Settings.Timeouts#established}: 1 second to a week, in whole seconds. */
+    /** The idle timeout, 1 s to a week in whole seconds. Default: {@link Settings.Timeouts#established}. */
     public static final ProxyOption<Optional<Duration>> CONNECTION_TIMEOUT = new ProxyOption<>(
             "connectionTimeout", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSeconds));
 
     public static final ProxyOption<OnIdle> ON_IDLE = new ProxyOption<>("onIdle", OnIdle.KEEP);
 
-    /** Overrides {@link Settings.Timeouts#udp}: 1 second to a week, in whole seconds. */
+    /** The idle timeout of UDP flows, 1 s to a week in whole seconds. Default: {@link Settings.Timeouts#udp}. */
     public static final ProxyOption<Optional<Duration>> UDP_TIMEOUT =
             new ProxyOption<>("udpTimeout", Optional.empty(), value -> value.ifPresent(ProxyOption::checkSeconds));
 
@@ -101,8 +101,8 @@ public final class ProxyOption<T> {
     public static final ProxyOption<OnUnhealthy> ON_UNHEALTHY = new ProxyOption<>("onUnhealthy", OnUnhealthy.KEEP);
 
     /**
-     * Stores each client's target in a table. This applies to source routes as well as to the default targets, and
-     * overrides {@link Proxy#sessionPersistence}.
+     * Session persistence through a table that remembers each client's target. The option applies to source routes as
+     * well as to the default targets, and overrides {@link Proxy#sessionPersistence}.
      */
     public static final ProxyOption<Optional<StoredPersistence>> STORED_PERSISTENCE =
             new ProxyOption<>("storedPersistence", Optional.empty());
@@ -115,7 +115,7 @@ public final class ProxyOption<T> {
     /** The name of a program in {@link Settings#commands} that runs when a target's health changes. */
     public static final ProxyOption<Optional<String>> NOTIFY = new ProxyOption<>("notify", Optional.empty());
 
-    /** The longest idle timeout, one week. It must be far below 49 days, the period of the data path's 32-bit clock. */
+    /** The longest idle timeout, one week. It must stay far below 49 days, when the data path's clock wraps. */
     public static final long MAX_TIMEOUT_SECONDS = 604_800;
 
     /** The maximum number of source addresses per family: {@code FAMILY_SOURCES} in {@code bpf/abi/service.h}. */

@@ -21,7 +21,6 @@ public final class Subscription<E> implements AutoCloseable {
     private final Consumer<Subscription<E>> end;
     private volatile boolean closed;
 
-    /** @param end called when the subscription is closed */
     Subscription(int capacity, Consumer<Subscription<E>> end) {
         this.waiting = new LinkedBlockingQueue<>(capacity);
         this.end = end;
@@ -45,7 +44,7 @@ public final class Subscription<E> implements AutoCloseable {
         return taken;
     }
 
-    /** The number of dropped events. */
+    /** The number of events that were dropped because the queue was full. */
     public long lost() {
         return lost.get();
     }

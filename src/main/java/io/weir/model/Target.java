@@ -19,7 +19,7 @@ public record Target(Destination destination, int weight, Optional<HealthCheck> 
         }
     }
 
-    /** A target with an address and the weight 100. */
+    /** Creates a target with the weight 100. */
     public static Target of(Endpoint endpoint) {
         return of(endpoint, 100);
     }

@@ -211,8 +211,8 @@ public final class Node implements AutoCloseable {
         requireListening();
         statistics.start();
 
-        // 5. Join the cluster. Resources close in reverse order, so register the cluster service a second time. The
-        // node then leaves the cluster before the components above are closed.
+        // 5. Join the cluster. The cluster service is added to the resources a second time, because resources close in
+        //    reverse order, and the node must leave the cluster before the components of steps 2 to 4 are closed.
         this.shared = resources.add(
                 new SharedConfiguration(own, stored, clusterService, local, probes::unresolved, counts),
                 SharedConfiguration::close);
@@ -324,7 +324,7 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    /** Stops the node and undoes its changes to the host. Call this if the caller's own startup fails. */
+    /** Stops the node and undoes its changes to the host. Called if the daemon fails after starting the node. */
     void undoStart() {
         if (closed.compareAndSet(false, true)) {
             stop(resources, pins::undoStart);

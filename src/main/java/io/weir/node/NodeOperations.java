@@ -44,7 +44,7 @@ final class NodeOperations extends EngineOperations {
         }
     }
 
-    /** With {@code :revisions true}, applies the settings of a reloaded file that the cluster does not share. */
+    /** Applies a reloaded file's node-local settings, if the cluster shares the rest ({@code :revisions true}). */
     void replaceOwn(Desired desired) {
         revisions.orElseThrow().replaceOwn(desired);
         applySettings.accept(desired.settings());

@@ -10,7 +10,7 @@ import java.util.function.Predicate;
 /**
  * Decides which backup targets of a group get traffic. Targets have four ranks, best first: primaries, backups,
  * primaries that were replaced in a failover, and backups that were replaced in a failover. If fewer than {@code
- * minTargets} primaries are available, the best lower rank that has an available target also gets traffic.
+ * minTargets} primaries are available, traffic also goes to the next rank that has an available target.
  */
 public record Backups(int minTargets, UseBackups use) {
 
@@ -25,8 +25,8 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target is available. Only a failure of this node's own health checks counts as unhealthy here. A
-         * peer's report or a missing first result must not trigger a failover, which may never be undone.
+         * Whether the target is available. It counts as unhealthy only if this node's own health checks have failed. A
+         * peer's report or a pending first check is not enough, because a failover may be permanent.
          */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
@@ -51,8 +51,8 @@ public record Backups(int minTargets, UseBackups use) {
     }
 
     /**
-     * Selects the targets to activate. If no target is available, selects the best rank that has a failing target,
-     * because a failing target is better than none. Drained and disabled targets are not considered.
+     * Selects the targets that get traffic in place of missing primaries. If no target at all is available, failing
+     * targets qualify too, because a failing target is better than none. Drained and disabled targets never qualify.
      */
     private Predicate<Member> activated(List<Member> members) {
         long ordinary = members.stream()

@@ -77,7 +77,7 @@ final class CheckConnection implements AutoCloseable {
         closeSocket();
     }
 
-    /** Connects to the target as a client would: with a PROXY header or via the VIP. Starts TLS for a TLS check. */
+    /** Connects to the target, with a PROXY header, via the VIP or over TLS if {@code probe} requires it. */
     Socket stream(Probe probe) throws IOException {
         ClientPath way = probe.way();
         if (way.detour().isPresent()) {

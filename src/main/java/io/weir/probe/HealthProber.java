@@ -27,13 +27,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks targets periodically, and reports when one becomes healthy or unhealthy. A failed target is reported after at
- * most {@code interval × unhealthy-threshold + timeout}. Checks of one target never overlap. So if the timeout is
- * longer than the interval, the effective interval is the timeout, rounded up to whole intervals. One thread starts the
+ * most {@code interval × unhealthy-threshold + timeout}. Checks of one target never overlap. So if the timeout exceeds
+ * the interval, use the timeout as the interval in this formula, rounded up to whole intervals. One thread starts the
  * checks, and each check runs on its own virtual thread.
  */
 public final class HealthProber implements AutoCloseable {
 
-    /** Receives the results from one thread at a time, in order for each target. Calls must not block. */
+    /** Receives check results. Calls are never concurrent, are in order for each target, and must not block. */
     public interface Sink {
 
         /** Called after every check, even if the check could not run. Precedes any call of {@link #changed}. */
@@ -93,7 +93,7 @@ public final class HealthProber implements AutoCloseable {
         private Optional<CheckResult> last = Optional.empty();
         private CompletableFuture<CheckResult> running = new CompletableFuture<>();
 
-        /** Whether {@link #checkAnew} was called while a check was running. If that check passes, it is repeated. */
+        /** Whether {@link #checkAnew} was called during the running check. If so, a passing result is discarded. */
         private boolean isOutdated;
 
         WatchedTarget(Probe probe, Status known) {
@@ -107,7 +107,7 @@ public final class HealthProber implements AutoCloseable {
             if (!other.equals(probe)) {
                 track = track.under(other.check());
             }
-            // Replace the probe even if it is equal. The old object would keep the old proxy configuration in memory.
+            // Replace the probe even if it is equal, because the old one keeps an outdated proxy from being freed.
             probe = other;
         }
     }
@@ -170,7 +170,7 @@ public final class HealthProber implements AutoCloseable {
         });
     }
 
-    /** Resets these targets to UNKNOWN and checks them now. The first result sets the status, without thresholds. */
+    /** Resets these targets to UNKNOWN and checks them now. A single result then decides each target's status. */
     public void checkAnew(Set<ProxyTarget> targets) {
         runner.locked(() -> targets.forEach(target -> Optional.ofNullable(watched.get(target))
                 .ifPresent(entry -> {

@@ -43,16 +43,16 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     /**
-     * Returns a check that reaches the target the way the proxy's traffic does. It sends a PROXY header if the proxy
-     * does, and connects to the VIP in direct server return. Neither applies if the check uses a port that the proxy
-     * does not use, because it then tests another service.
+     * Returns a copy of this check that connects as the proxy's traffic does: with the proxy's PROXY protocol header,
+     * and via the VIP in direct server return. If the check has a port that the proxy does not use, the check tests
+     * another service, so it connects directly and without a header.
      */
     public Probe behind(Proxy proxy) {
         List<Integer> codes = AnnotatedList.of(check.expectedCodes(), List.of(proxy), List.of());
         return new Probe(target, name, check.withCodes(codes));
     }
 
-    /** Returns how the check connects. This depends on the proxy, which {@link #behind} stored in a hidden field. */
+    /** Returns how the check connects. This follows the proxy that was passed to {@link #behind}, if any. */
     ClientPath way() {
         List<Proxy> behind = AnnotatedList.note(check.expectedCodes(), List.of());
         Optional<Proxy> proxy = behind.isEmpty() ? Optional.empty() : Optional.of(behind.getFirst());

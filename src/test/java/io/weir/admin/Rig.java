@@ -163,7 +163,7 @@ public final class Rig implements AutoCloseable {
 
     private final Connections connections = new TrackedConnections(flows, names());
 
-    /** The statistics of the data path. Tests add latencies and events. */
+    /** Fake data path statistics, to which tests add latencies and events. */
     private final class Measured implements Stats {
 
         @Override
@@ -295,7 +295,7 @@ public final class Rig implements AutoCloseable {
                 "1.2.3");
     }
 
-    /** A fake reload that always reports one changed value and accepts configurations sent to the admin API. */
+    /** A fake reload. Reloading the file always reports one change. A configuration sent to the API is applied. */
     private final class Reloading implements ManagedNode.Reload {
 
         @Override
@@ -473,7 +473,7 @@ public final class Rig implements AutoCloseable {
         operations.close();
     }
 
-    /** Gives the first proxy the routes n0.example, n1.example and so on, in one step. */
+    /** Gives the first proxy {@code count} SNI routes (n0.example, n1.example, ...) in one configuration change. */
     public void setSniRoutes(int count) {
         Desired running = operations.status().desired().orElseThrow();
         List<Proxy> proxies = new ArrayList<>(running.proxies());

@@ -64,7 +64,7 @@ class RosterTest {
     }
 
     @Test
-    void a_connection_through_a_vip_is_refused_if_it_reaches_a_node_that_is_already_a_member() {
+    void a_cluster_connection_through_a_vip_is_refused_if_it_reaches_a_node_that_is_already_a_member() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
         assertThat(peers.judge(vip, LB2, HERE)).isEqualTo(Answer.WANTED);
         peers.added(LB2, BOOT, HERE, 0);
@@ -91,7 +91,7 @@ class RosterTest {
     }
 
     @Test
-    void a_restart_at_the_same_address_replaces_the_old_process_without_declaring_it_dead() {
+    void a_node_that_restarts_at_the_same_address_is_not_declared_dead() {
         peers.added(LB2, BOOT, HERE, 0);
         assertThat(peers.added(LB2, LATER, HERE, 0)).containsExactly(new Restarted(LB2, LATER, HERE));
         assertThat(peers.removed(BOOT, 0)).isEmpty();
@@ -99,8 +99,8 @@ class RosterTest {
     }
 
     /**
-     * When a node restarts, the failure detector reports the old process as gone before the new process has joined the
-     * cluster.
+     * The failure detector may report a restarting node's old process as gone before the new process has joined the
+     * cluster. That report alone must not cause the node to be declared dead.
      */
     @Test
     void a_restarted_node_is_declared_dead_only_if_its_new_process_does_not_join_in_time() {
@@ -136,7 +136,7 @@ class RosterTest {
     }
 
     @Test
-    void the_death_of_a_node_that_was_refused_for_a_duplicate_name_is_not_reported() {
+    void no_death_is_reported_for_a_node_that_was_refused_because_of_its_duplicate_name() {
         peers.added(LB2, BOOT, HERE, 0);
         peers.added(LB2, LATER, THERE, 0);
         assertThat(peers.removed(LATER, 0)).isEmpty();

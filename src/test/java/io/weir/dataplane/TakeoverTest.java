@@ -116,7 +116,7 @@ class TakeoverTest {
     }
 
     @Test
-    void a_start_finishes_an_interrupted_migration_and_then_applies_a_new_connection_limit() throws Exception {
+    void a_restart_finishes_an_interrupted_map_migration_and_then_applies_a_new_connection_limit() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))
                     .close();
@@ -201,7 +201,9 @@ class TakeoverTest {
                     source.read(events::add, 100);
                 }
                 if (change == Change.ABI) {
-                    conversations.remove(4); // its end event went to the old maps, which are not read here
+                    // The end event of this connection was written to the old version's maps, which this test does not
+                    // read.
+                    conversations.remove(4);
                 }
                 assertThat(events)
                         .filteredOn(event -> event.what() instanceof RawEvent.End)
@@ -214,8 +216,8 @@ class TakeoverTest {
     }
 
     /**
-     * If the migration has just finished step COPIED or step EXPIRY, closes one old and one newly opened connection.
-     * Then waits until both flows have timed out.
+     * Called after each step of a migration to new BPF maps. After steps COPIED and EXPIRY, closes two connections: one
+     * from before the migration, and one that is opened here. Then waits until both flows have timed out.
      */
     private void endAfter(Step step, ServerSocket server, Path before) {
         if (step != Step.COPIED && step != Step.EXPIRY) {
@@ -235,7 +237,7 @@ class TakeoverTest {
         }
     }
 
-    /** Counts the records in the active table, except for half-open flows. */
+    /** Counts the flow records in the current BPF flow map, except for half-open flows. */
     private int records() {
         int[] records = {0};
         try (BpfMap map = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
@@ -288,7 +290,7 @@ class TakeoverTest {
     }
 
     @Test
-    void terminated_flows_do_not_prevent_lowering_the_connection_limit() throws Exception {
+    void flows_deleted_by_an_operator_do_not_prevent_lowering_the_connection_limit() throws Exception {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET)) {
             try (KernelDataplane dataplane =
                     lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))) {
@@ -341,7 +343,10 @@ class TakeoverTest {
         }
     }
 
-    /** Asserts that flow expiry resumes soon. A migration pauses expiry, and a crash must not leave it paused. */
+    /**
+     * Asserts that the timer that removes expired flows resumes soon. A map migration pauses this timer, and a crash
+     * during the migration must not leave it paused.
+     */
     private void assertExpiryResumes() {
         List<Path> sets = PinDirectory.children(lab.pins()).stream()
                 .filter(MapSets::isSet)
@@ -362,7 +367,10 @@ class TakeoverTest {
         }
     }
 
-    /** Makes the next start migrate the flows, by faking an ABI change or by returning a new connection limit. */
+    /**
+     * Returns settings for the next start of the data path, and ensures that this start must copy the flows to new BPF
+     * maps. For ABI, renames the map directory to look like another version's. For SIZE, changes the connection limit.
+     */
     private Settings prepare(Change change, int round) throws IOException {
         if (change == Change.ABI) {
             Files.move(lab.pins().resolve(AbiCheck.hash()), lab.pins().resolve(OTHER_ABI));
@@ -377,8 +385,8 @@ class TakeoverTest {
      */
     private boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
         int wanted = earlier.size();
-        // Stub programs load faster but do not forward. They are safe if the crash comes before step REPLACED, because
-        // no program has been attached by then.
+        // Stub BPF programs load faster than the real ones, but forward nothing. Use them if the crash comes before
+        // step REPLACED, because the new programs are not attached before that step.
         ObjectFiles files = wanted < Step.REPLACED.ordinal() ? StubPrograms.files() : ObjectFiles.shipped();
         List<Step> steps = new ArrayList<>();
         try {

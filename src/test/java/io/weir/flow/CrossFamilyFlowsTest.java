@@ -25,7 +25,7 @@ class CrossFamilyFlowsTest {
 
     private static final Duration MOMENT = Duration.ofMillis(300);
 
-    // The parts of the expected frames, in the format that ChangesWriter describes.
+    // Hex fragments from which the expected replication frames are built. ChangesWriter describes the format.
     private static final String HEAD = "03" + "00000007" + "00000003" + "0001e240";
     private static final String V4_LISTENER = "0001" + "00" + "c0000250" + "01bb" + "03776562";
     private static final String V6_LISTENER = "0001" + "02" + "20010db8000a00000000000000000080" + "01bb" + "03776562";
@@ -56,7 +56,7 @@ class CrossFamilyFlowsTest {
     private final SideBySide nodes = new SideBySide();
 
     @Test
-    void a_frame_of_version_7_encodes_the_nat_source_address_in_the_address_family_of_the_target() {
+    void a_version_7_replication_frame_encodes_the_nat_source_address_in_the_family_of_the_target() {
         assertFrame(TO_V4, "07" + HEAD + V6_LISTENER + V4_TARGET + "0001" + "04" + V6_CLIENT + V4_SOURCE);
         assertFrame(TO_V6, "07" + HEAD + V4_LISTENER + V6_TARGET + "0001" + "04" + V4_CLIENT + V6_SOURCE);
     }
@@ -72,7 +72,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void flows_without_family_translation_keep_the_encoding_of_versions_4_to_6() {
+    void flows_without_family_translation_are_still_sent_in_replication_frames_of_versions_4_to_6() {
         FlowRecord tunnelled = FlowCopies.withDirectReturn(
                 Flows.to(Flows.numbered(1), "[2001:db8:1::1]:8080"), Optional.of(DirectReturn.tunnel(6081)));
 
@@ -84,7 +84,7 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void a_frame_is_refused_if_its_version_does_not_match_its_flows() {
+    void a_replication_frame_is_refused_if_its_version_does_not_match_the_kind_of_flows_in_it() {
         byte[] crossing = FlowFrameWriter.write(frame(TO_V4));
         crossing[0] = 6;
         byte[] plain = FlowFrameWriter.write(frame(SAME_FAMILY));
@@ -106,7 +106,7 @@ class CrossFamilyFlowsTest {
         owner.open(2);
         open(owner, TO_V4);
         nodes.run(MOMENT);
-        nodes.restart(older, false); // the older peer now gets a full copy, and not only changes
+        nodes.restart(older, false); // after its restart, the older peer receives all flows again, not only changes
         open(owner, TO_V6);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
 
@@ -123,10 +123,10 @@ class CrossFamilyFlowsTest {
     }
 
     @Test
-    void an_older_peer_gets_no_frame_of_version_7_when_a_cross_family_flow_closes() {
+    void a_peer_without_cross_family_support_gets_no_version_7_frame_when_a_cross_family_flow_closes() {
         SideBySide.Node owner = nodes.add("lb-1");
         nodes.withoutCrossFamily.add(new NodeId("lb-2"));
-        nodes.add("lb-2"); // its link fails the test if it gets a frame that is too new
+        nodes.add("lb-2"); // the simulated link to lb-2 fails the test on a frame version that lb-2 does not support
         nodes.run(MOMENT);
         open(owner, TO_V6);
         nodes.run(MOMENT);

@@ -27,7 +27,7 @@ class VipMovesTest {
     }
 
     @Test
-    void a_new_vrrp_master_takes_over_only_the_open_connections_after_a_delay() {
+    void after_a_delay_a_new_vrrp_master_takes_over_open_connections_but_not_reset_connections() {
         master.setCloseFlags(0, new CloseFlags(CloseFlags.CLIENT_FIN));
         master.setCloseFlags(1, new CloseFlags(CloseFlags.RESET));
         hasAddresses(backup, VIP);
@@ -48,7 +48,7 @@ class VipMovesTest {
     }
 
     @Test
-    void a_node_probes_its_idle_connections_once_after_losing_the_vip() {
+    void a_node_that_loses_the_vip_sends_one_round_of_probes_on_its_idle_connections() {
         int before = master.tables.probeRequests;
         hasAddresses(master);
         nodes.run(VipMoves.DELAY.minus(MOMENT));

@@ -50,8 +50,8 @@ class ChangeStormTest {
     private static final int FIRST_CLIENT_PORT = 10_000;
 
     /**
-     * The number of client ports. It is small, so that ports are reused for other listeners while the data path still
-     * has their previous flows.
+     * The number of client ports. The number is small on purpose: a port is then reused for a connection to another
+     * listener while the data path still has the port's previous flow.
      */
     private static final int CLIENT_PORTS = 2_000;
 
@@ -220,7 +220,7 @@ class ChangeStormTest {
      * An open connection.
      *
      * @param port the zero-based index of the listener's port
-     * @param then the number of configuration changes of that port before the connection was opened
+     * @param then how many times the listener's configuration had changed when the connection was opened
      */
     private record Visit(Conversation conversation, int port, int clientPort, int then, String server) {}
 }

@@ -338,7 +338,7 @@ class DashboardTest {
     }
 
     @Test
-    void the_api_key_stays_in_the_browser_tab_and_a_read_only_key_hides_the_buttons() throws Exception {
+    void the_api_key_is_kept_only_in_session_storage_and_a_read_only_key_hides_the_buttons() throws Exception {
         restart(new Rig(withKeys()));
         browser.go(rig.admin.url() + "/");
         browser.await("it asks for a key", "document.querySelector('#sign-in').checkVisibility()");
@@ -501,7 +501,7 @@ class DashboardTest {
     }
 
     @Test
-    void many_route_events_do_not_push_other_events_out_of_the_event_list() {
+    void many_sni_route_events_do_not_push_other_events_out_of_the_event_list() {
         openPage();
         fails("10.0.0.1:8080", "connection refused");
         browser.await("the failure is listed", "document.querySelector('#event-list li')");

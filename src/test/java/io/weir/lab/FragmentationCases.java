@@ -17,9 +17,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests IPv4 packets without DF that exceed the MTU in full NAT. The test adds a host to the {@link Office} network,
- * and connects it to the load balancer by a link with an MTU of 1,400. That host is a target of one proxy, and a client
- * of another.
+ * Tests how full NAT handles IPv4 packets that exceed the MTU and have no Don't Fragment (DF) flag. The test adds a
+ * host to the {@link Office} network, on a link to the load balancer with an MTU of 1,400. The new host is a target of
+ * one proxy, and a client of another proxy.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -66,7 +66,7 @@ abstract class FragmentationCases {
         narrow = office.lab.host("narrow");
         office.behind(office.balancer, GATEWAY, narrow, NARROW).mtu(1400);
         narrow.usePorts(office.client.firstPort(), 10_000);
-        // Advertise the MSS for an MTU of 1,500. Otherwise the peer would never send a segment that needs fragmenting.
+        // Advertise the MSS of a 1,500-byte MTU. Otherwise the other end would send no segment that needs fragmenting.
         narrow.run("ip route change default via %s advmss 1460; ip -6 route change default via %s advmss 1440"
                 .formatted(GATEWAY.v4(), GATEWAY.v6()));
         narrow.run("ip route add %s dev eth0 advmss 1460; ip route add %s dev eth0 advmss 1440"
@@ -120,7 +120,7 @@ abstract class FragmentationCases {
     }
 
     @Test
-    void explain_says_that_large_datagrams_are_fragmented() {
+    void the_explain_endpoint_reports_that_large_datagrams_are_fragmented() {
         assertThat(new Console(office.balancer)
                         .get("explain?udp=true&client=%s&vip=%s:%d"
                                 .formatted(Office.CLIENT.v4(), Site.VIP_V4, Direction.TO_THE_TARGET.port))

@@ -22,8 +22,9 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /**
- * Builds an {@link ImpliedNetwork} in three isolated network namespaces. The links use addresses that are reserved for
- * benchmarks (RFC 2544, RFC 5180), and every other address gets a host route.
+ * Builds the network that an HAProxy or nginx configuration file implies ({@link ImpliedNetwork}), in three isolated
+ * network namespaces. The links between them use addresses that are reserved for benchmarks (RFC 2544, RFC 5180). Each
+ * of the remaining addresses gets a host route.
  *
  * <pre>clients ── balancer ── servers</pre>
  */
@@ -31,7 +32,10 @@ final class ImpliedSite implements AutoCloseable {
 
     static final List<IpAddress> BALANCER = List.of(IpAddress.parse("198.18.0.1"), IpAddress.parse("2001:2::1"));
     static final List<IpAddress> CLIENT = List.of(IpAddress.parse("198.18.0.2"), IpAddress.parse("2001:2::2"));
-    /** Client addresses. The list is long enough that balancing by source address hash uses every server. */
+    /**
+     * Client addresses. There are enough of them that every server gets a client when the load balancer hashes source
+     * addresses.
+     */
     static final List<IpAddress> CROWD = IntStream.range(100, 196)
             .mapToObj(last -> IpAddress.parse("198.18.0." + last))
             .toList();
@@ -145,7 +149,10 @@ final class ImpliedSite implements AutoCloseable {
         return start(OriginalProgram.words(lab, file, dialect));
     }
 
-    /** Starts Weir. {@code configuration} receives additional settings and returns the configuration file's text. */
+    /**
+     * Starts Weir. The function {@code configuration} must return the text of a configuration file that includes the
+     * settings passed to it.
+     */
     Program startWeir(Function<Map<String, String>, String> configuration) {
         Weir weir = new Weir(balancer, "weir");
         weir.write(configuration.apply(Map.of("pin-path", "\"" + weir.pins() + "\"", "xdp-mode", ":tc")));

@@ -75,7 +75,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(2)
-    void the_vrrp_role_is_inferred_until_keepaliveds_notify_FIFO_can_be_read() {
+    void the_vrrp_role_is_inferred_while_the_notify_FIFO_of_keepalived_is_unreadable() {
         node.await(line -> line.contains("outage role_unknown: ") && line.contains("chown"));
         assertThat(get("8081/api/v1/status")).contains("{\"instance\":\"clients\",\"role\":\"master\",");
         lb.run("chown " + USER + " " + run.resolve("vrrp"));
@@ -98,7 +98,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(4)
-    void a_missing_VIP_and_other_local_problems_are_reported() throws IOException {
+    void a_missing_VIP_disabled_ip_forwarding_and_a_failed_reload_are_reported() throws IOException {
         Await.until(
                 "it has seen the VIP as the master",
                 () -> get("8081/api/v1/status")
@@ -132,7 +132,7 @@ class KeepalivedLabTest {
 
     @Test
     @Order(5)
-    void an_unused_address_on_the_local_network_is_detected_by_probing() {
+    void probing_the_local_network_finds_the_address_for_which_no_host_answers() {
         IpAddress nobodys = IpAddress.parse("10.80.1.99");
         Set<IpAddress> asked = Set.of(nobodys, IpAddress.parse("10.80.1.2"), IpAddress.parse("203.0.113.1"));
         Await.until(
@@ -156,7 +156,10 @@ class KeepalivedLabTest {
         }
     }
 
-    /** Starts keepalived with {@code no_track}, so that it does not notice when the test removes its address. */
+    /**
+     * Starts keepalived. The VIP is marked {@code no_track}, so that keepalived does not react when a test removes the
+     * VIP from the interface.
+     */
     private static void startKeepalived() {
         Lab lab = site.lab();
         Path file = lab.write("keepalived.conf", """

@@ -39,8 +39,9 @@ final class OriginalProgram {
     }
 
     /**
-     * Adapts a configuration file so that HAProxy can run it. Since version 1.6, HAProxy rejects an address in a
-     * section's first line. A high maxconn is lowered, because it would exceed the test's limit on open files.
+     * Adapts a configuration file so that the installed HAProxy can run it. An address on a "listen" or "frontend" line
+     * moves to a "bind" line, as HAProxy requires since version 1.6. A high maxconn is lowered, because it would exceed
+     * the test's limit on open files.
      */
     private static String forHaproxy(String text) {
         return text.replaceAll(OF_HAPROXY, "")

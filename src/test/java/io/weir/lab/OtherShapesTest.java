@@ -13,7 +13,10 @@ import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs the combinations of topology and XDP mode that {@link OneArmTest} and {@link TwoArmTest} omit. */
+/**
+ * Runs the lab tests for those combinations of network topology and XDP mode that {@link OneArmTest} and {@link
+ * TwoArmTest} do not cover.
+ */
 @LabTest
 @Tag("slow")
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)

@@ -32,7 +32,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests bulk data in both directions across a link with an MTU of 1,280 bytes, which both ends must discover.
+ * Tests bulk data in both directions across a link with an MTU of 1,280 bytes, which client and server must discover.
+ * The labels in the diagram show the four possible positions of that link.
  *
  * <pre>
  *   client ── r1 ── r2 ── lb ── r3 ── r4 ── server
@@ -40,7 +41,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  *               CLIENT_CABLE   SERVER_CABLE
  * </pre>
  *
- * An ICMP error from beyond the load balancer quotes translated addresses, so Weir must translate the error back.
+ * An ICMP error from r3 or r4 quotes a packet that Weir has translated, so Weir must translate the error back.
  */
 @LabTest
 @ParameterizedClass(name = "{0}")
@@ -78,13 +79,13 @@ class PathMtuTest {
     private static final Subnet CLIENTS = SUBNETS.getFirst();
     private static final Subnet SERVERS = SUBNETS.getLast();
 
-    /** FULL_NAT has the VIPs of the full NAT proxies. SOURCE has the source addresses that the server then sees. */
+    /** The VIPs of the full NAT proxies. The next constant holds their NAT source addresses. */
     private static final Office.At FULL_NAT = Office.SPARE;
 
     private static final Office.At SOURCE =
             new Office.At(SUBNETS.get(3).v4(1), SUBNETS.get(3).v6(1));
 
-    /** The position of the link that has the small MTU. */
+    /** Which link between the client and the server has the small MTU. See the diagram above the class. */
     private enum Place {
         CLIENT_SIDE,
         CLIENT_CABLE,
@@ -148,7 +149,7 @@ class PathMtuTest {
         return link;
     }
 
-    /** Adds a route to each subnet through the adjacent host in that direction. */
+    /** Gives the host at index {@code at} of the chain a route to each remote subnet, via one of its neighbours. */
     private static void route(List<Host> hosts, int at) {
         List<String> routes = new ArrayList<>();
         for (int i = 0; i < SUBNETS.size(); i++) {
@@ -208,9 +209,9 @@ class PathMtuTest {
     }
 
     /**
-     * Sets the MTU of the narrow link. If that link leads from the load balancer to the server, waits until the data
-     * path has refreshed its cached MTU. Otherwise a whole transfer could succeed without an ICMP error, because a veth
-     * passes GSO packets of any size.
+     * Sets the MTU of the link under test. The data path caches the MTU of the load balancer's server-side link, so for
+     * that link this method waits until the cache is refreshed. With a stale MTU, a whole transfer could succeed
+     * without an ICMP error, because a veth passes GSO packets of any size.
      */
     private void setMtu(int bytes) {
         narrow.mtu(bytes);

@@ -41,7 +41,7 @@ import javax.net.ssl.SSLParameters;
  */
 record Question(List<IpAddress> clients, IpAddress address, int port, Protocol protocol, Optional<String> serverName) {
 
-    /** Distinguishes a client's request from a health check. */
+    /** A marker in each test request, by which a mock server tells the request from a health check. */
     static final String MARK = "who-serves";
 
     static final String NONE = "none";
@@ -59,8 +59,8 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
      * Opens connections and counts the answers per server. All connections stay open until the last one is answered, so
      * that least-connections balancing has an effect.
      *
-     * @param gapMs the longest wait for an answer before the next connection is opened. Without this limit, unanswered
-     *     connections would time out one after another
+     * @param gapMs how long to wait for one connection's answer before opening the next connection anyway. This lets
+     *     unanswered connections time out concurrently, and not one after another
      */
     SortedMap<String, Integer> ask(Host host, int connections, int gapMs) {
         return host.beside(() -> {
@@ -142,7 +142,7 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
         return isHttp ? ITSELF : NONE;
     }
 
-    /** The server's name in an answer. */
+    /** Extracts the server's name from an answer, by removing suffixes such as {@code @client} and {@code +v1}. */
     static String server(String answer) {
         return answer.replaceFirst("[@+].*", "");
     }

@@ -190,8 +190,8 @@ abstract class SniFaultCases {
     }
 
     /**
-     * Sends the ClientHello except for its last 20 bytes. Nagle's algorithm then holds back the bytes of {@link
-     * #sendRest} until this first part is acknowledged.
+     * Sends the ClientHello except for its last 20 bytes, which {@link #sendRest} sends. Because of Nagle's algorithm,
+     * those last bytes do not leave the client until this first part is acknowledged.
      */
     private static void sendHead(Visit visit) throws Exception {
         visit.send(Arrays.copyOf(HELLO, HELLO.length - 20));

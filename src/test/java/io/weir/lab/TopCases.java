@@ -15,7 +15,7 @@ abstract class TopCases {
     }
 
     @Test
-    void weir_top_responds_to_keys_and_restores_the_terminal() {
+    void the_top_command_responds_to_key_presses_and_restores_the_terminal() {
         ControlSite control = shared.withNewService(1, "", "");
         String top = String.join(" ", control.weir().words("top", "--interval", "0.2"));
         String session = "stty rows 9 cols 60; echo; echo before $(stty -g); " + top

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ServerNameTest {
 
-    /** The encodings are those of {@code url.domainToASCII} in Node.js, which follows the URL standard of browsers. */
+    /** The expected Punycode names come from {@code url.domainToASCII} in Node.js, which encodes as browsers do. */
     @ParameterizedTest
     @CsvSource({
         "API.Example.COM., api.example.com",

@@ -20,7 +20,7 @@ import java.util.List;
 /** Test cases for closing TCP flows by FIN or RST, and for new connections that reuse their addresses and ports. */
 final class ClosingRows {
 
-    /** Bits of enum flow_flag. */
+    /** Flow flags, with the values of enum flow_flag in the BPF code. */
     private static final int FIN_CLIENT = 1;
 
     private static final int FIN_TARGET = 2;

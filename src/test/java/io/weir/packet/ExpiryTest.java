@@ -93,7 +93,7 @@ class ExpiryTest extends SurroundedTest {
     }
 
     @Test
-    void with_direct_return_a_closed_flow_is_remembered_so_that_a_late_packet_reaches_its_target() {
+    void in_direct_server_return_a_closed_flow_is_kept_so_that_a_late_packet_reaches_the_same_target() {
         run(Family.V4, story -> {
             story.forwardBy(Modes.of(Flag.DSR));
             Stream.of(story.syn(CLIENT, VIP), story.tcp(CLIENT, VIP, ACK), story.tcp(CLIENT, VIP, FIN | ACK))
@@ -117,7 +117,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_packet_after_a_udp_timeout_starts_a_new_flow_to_the_same_target(Family family) {
+    void a_packet_after_the_udp_idle_timeout_counts_as_a_new_flow_but_keeps_the_same_target(Family family) {
         run(family, story -> {
             story.node(setup -> setup.withTotals().withEvents());
             story.exchange();
@@ -178,8 +178,8 @@ class ExpiryTest extends SurroundedTest {
             story.path().objects().startExpiry();
             await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = story.syn(OTHER_CLIENT, VIP);
-            // This step also sees an earlier counter change: the expiry timer has removed CLIENT's idle flow from the
-            // target's count of active flows.
+            // ending(TARGET) is not caused by this SYN. It accounts for CLIENT's idle flow, which the expiry timer
+            // removed from the target's count of active flows since the previous packet.
             story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
@@ -196,7 +196,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_closed_or_replaced_flow_expires_early_and_its_end_is_counted_only_once(Family family) {
+    void a_closed_or_replaced_flow_expires_early_and_is_counted_as_ended_only_once(Family family) {
         run(family, story -> {
             story.handshake(OTHER_CLIENT, VIP, TARGET);
             Packet reset = story.tcp(TARGET, OTHER_CLIENT, RST);
@@ -220,8 +220,8 @@ class ExpiryTest extends SurroundedTest {
     }
 
     /**
-     * Timestamps are 32-bit jiffies, which wrap around after 49 days. A plain subtraction therefore gives a wrong age
-     * for a flow that is older than half of those 49 days.
+     * Timestamps are 32-bit jiffies, which wrap around after 49 days. So subtracting two timestamps would give a wrong
+     * age for a flow that is more than about 25 days old.
      */
     @ParameterizedTest
     @EnumSource(Family.class)
@@ -230,15 +230,16 @@ class ExpiryTest extends SurroundedTest {
             story.handshake();
             story.path().objects().startExpiry();
             for (int i = 0; i < 4; i++) {
-                // Pause expiry. Otherwise it could mark the flow as idle just as the packet arrives, and the counter of
-                // active flows would be wrong for a moment.
+                // Pause the expiry timer. Otherwise the timer could mark the flow as idle just as the packet arrives,
+                // and the counter of active flows would be wrong for a moment.
                 rest(story, NodeAbi.EXPIRY_PAUSE_SECONDS);
                 story.later(Setup.TCP_MEMORY_SECONDS - 100);
                 story.asks(story.tcp(CLIENT, VIP, ACK));
                 rest(story, 0);
                 passAll(story);
             }
-            // An RST counts as a failure of the target only in a flow's first second, so this RST must not be counted.
+            // Only an RST in a flow's first second counts as a target failure. This RST would be counted as one if the
+            // flow's age had wrapped around.
             story.answers(story.tcp(TARGET, CLIENT, RST));
         });
     }
@@ -279,7 +280,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void expiry_cannot_be_paused_for_more_than_a_minute(Family family) {
+    void the_flow_expiry_timer_cannot_be_paused_for_more_than_a_minute(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(Setup.TCP_MEMORY_SECONDS + 1);
@@ -291,7 +292,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_flow_reset_by_its_client_expires_early_when_the_table_is_nearly_full(Family family) {
+    void a_flow_expires_early_after_a_client_rst_if_the_flow_table_is_nearly_full(Family family) {
         run(family, story -> {
             story.node(setup -> setup.withHighWatermark(2));
             story.handshake();
@@ -306,7 +307,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void udp_flows_do_not_evict_tcp_connections(Family family) {
+    void udp_flows_in_a_nearly_full_table_do_not_cause_tcp_connections_to_be_evicted(Family family) {
         run(family, story -> {
             story.node(setup -> setup.withHighWatermark(3));
             story.exchange();
@@ -339,7 +340,7 @@ class ExpiryTest extends SurroundedTest {
             Counters before = story.path().counters();
             story.path().objects().startExpiry();
             await(story, () -> !story.path().counters().since(before).targets().isEmpty());
-            passAll(story); // nothing is counted twice
+            passAll(story); // another expiry scan must not count the timed-out handshake again
             assertThat(story.path().counters().since(before).targets())
                     .isEqualTo(Map.of(Setup.index(TARGET, family), Map.of(Count.HANDSHAKE_TIMEOUTS, 1L)));
             assertThat(story.halfOpen(OTHER_CLIENT, VIP, TCP)).isPresent();
@@ -381,7 +382,7 @@ class ExpiryTest extends SurroundedTest {
             assertThat(story.path().active(Setup.PROXY, target)).isEqualTo(2);
             assertThat(story.path().active(Setup.OTHER_PROXY, target)).isEqualTo(1);
             story.answers(story.tcp(TARGET, CLIENT, RST));
-            Packet syn = story.syn(CLIENT, VIP); // starts a new connection
+            Packet syn = story.syn(CLIENT, VIP); // reuses the port of the flow that the target has just reset
             story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             assertThat(story.path().active(Setup.PROXY, target)).isEqualTo(1);
             story.later(Setup.TCP_MEMORY_SECONDS + 1);
@@ -403,14 +404,15 @@ class ExpiryTest extends SurroundedTest {
             Counters before = story.path().counters();
             story.path().tables().end(story.key(CLIENT, VIP, TCP));
             story.path().tables().end(story.key(CLIENT, VIP, TCP)); // deleting it again has no effect
-            story.path().tables().end(story.key(TARGET, CLIENT, TCP)); // the key of the reply direction matches no flow
+            // Flows are deleted by their client-side key, so deleting by the key of the reply direction has no effect.
+            story.path().tables().end(story.key(TARGET, CLIENT, TCP));
             story.path().objects().startExpiry();
             await(story, () -> story.flow(TARGET, CLIENT, TCP).isEmpty());
             assertThat(story.flow(OTHER_CLIENT, VIP, TCP)).isPresent();
             await(story, () -> story.path().tables().read().totals().size() == 1);
             assertThat(story.path().counters().since(before).targets())
                     .isEqualTo(Map.of(Setup.index(TARGET, family), Map.of(Count.ACTIVE, -1L)));
-            passAll(story); // the deleted flow's record survives further expiry scans
+            passAll(story); // run another expiry scan, which must keep the record that marks the flow as deleted
             story.path().forgetSums(true);
             for (int flags : new int[] {ACK, FIN | ACK}) {
                 Packet packet = story.tcp(CLIENT, VIP, flags);
@@ -429,7 +431,7 @@ class ExpiryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void the_client_of_a_deleted_flow_is_reset_even_if_the_flow_reused_a_client_port(Family family) {
+    void deleting_a_flow_resets_its_client_even_if_an_earlier_flow_used_the_same_client_port(Family family) {
         run(family, story -> {
             story.handshake();
             story.later(2);

@@ -52,7 +52,7 @@ final class LimitRows {
                             Packet other = story.syn(OTHER_CLIENT, VIP);
                             if (story.v4()) {
                                 story.client(other).counting(Count.SYNS).sent(story.forwarded(other));
-                            } else { // another address in the same /64
+                            } else { // OTHER_CLIENT is in the same /64 as CLIENT, so the two share one limit
                                 story.client(other).dropped(Reason.SOURCE_LIMITED);
                             }
                             String elsewhere = story.v4() ? "192.0.2.12" : "2001:db8:c:1::10";
@@ -134,7 +134,7 @@ final class LimitRows {
         return RateLimits.ofSources(new Rate(perSecond, burst));
     }
 
-    /** A SYN of CLIENT from a new port. */
+    /** A SYN from CLIENT to the VIP. Each value of {@code connection} gives a different source port. */
     private static Packet from(Story story, int connection) {
         Family family = story.family();
         return story.syn(CLIENT, VIP).outOf(CLIENT.address(family), 5000 + connection);

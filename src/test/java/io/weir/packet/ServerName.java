@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * A simple reference parser for the server name. Unlike the data path, it first joins the TLS records and then parses
- * the message.
+ * A simple parser for the SNI name in a TLS ClientHello, against which the data path's parser is tested. Unlike the
+ * data path, this parser first joins the TLS records and then parses the message.
  */
 final class ServerName {
 

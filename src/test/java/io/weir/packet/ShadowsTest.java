@@ -110,7 +110,8 @@ class ShadowsTest extends SurroundedTest {
                     .isEqualTo(PeerFlows.AGE.plusSeconds(3).toSeconds());
             Packet data = story.tcp(CLIENT, VIP, ACK);
             story.client(data).promoting(TARGET).sent(story.forwarded(data));
-            shadows.handOver(OTHER_PEER, PEER, List.of(flow)); // no effect: this node has taken over the flow
+            // The client's packet made this node the flow's owner, so a handover between two peers has no effect.
+            shadows.handOver(OTHER_PEER, PEER, List.of(flow));
             assertThat(shadows.size()).isZero();
         });
     }

@@ -124,9 +124,8 @@ final class SourcePortRows {
                             for (int port = 1; port <= 7; port++) {
                                 begin(any.fromPort(port), CLIENT_ISN);
                                 if (port == 3) {
-                                    // The random search for a NAT source port may miss the last free ports, and must
-                                    // then take the port of an old flow. Age the first three flows, so that old flows
-                                    // exist.
+                                    // Let the first three flows grow old. The random search for a NAT source port may
+                                    // miss the last free ports, and then needs an old flow whose port it can take.
                                     story.later(3);
                                 }
                             }
@@ -235,7 +234,7 @@ final class SourcePortRows {
                         }));
     }
 
-    /** Sends the SYN. Returns a copy of the connection that has the allocated NAT source port. */
+    /** Sends the client's SYN. Returns a copy of {@code connection} with the NAT source port that Weir allocated. */
     private static Translated begin(Translated connection, int sequence) {
         Packet syn = syn(connection, sequence, new byte[0]);
         Step step = connection.story().client(syn).counting(Count.SYNS);

@@ -67,7 +67,7 @@ class LeastConnectionsLoopTest {
      */
     private static List<Double> swings(List<Double> distances) {
         List<Double> swings = new ArrayList<>();
-        double furthest = Math.log(1000); // approximates the initial deviation
+        double furthest = Math.log(1000); // all connections start on one target, which is about this far from ideal
         boolean above = true;
         for (double distance : distances) {
             if (Math.abs(distance) > 0.1 && distance > 0 != above) {
@@ -82,7 +82,7 @@ class LeastConnectionsLoopTest {
     }
 
     @Test
-    void a_target_whose_connections_last_eight_times_longer_gets_only_twice_the_open_connections() {
+    void a_target_whose_connections_last_eight_times_longer_has_only_twice_as_many_open_connections() {
         Loop loop = new Loop(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
             loop.update(new Fluid(8, 1));
@@ -110,7 +110,7 @@ class LeastConnectionsLoopTest {
         });
     }
 
-    /** How a target's connections change from one update to the next. */
+    /** Simulates how a target's number of connections changes between two runs of the balancing algorithm. */
     private interface Course {
         double after(int target, double count, double arrivals);
     }

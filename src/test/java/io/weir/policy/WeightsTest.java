@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class WeightsTest {
 
-    /** Each target is written as its weight plus letters for its state, which {@link #candidate} lists. */
+    /** In the table, "30-u" is a target with weight 30 that is unhealthy. {@link #candidate} lists all letters. */
     @ParameterizedTest(name = "{0}: {1} is {2}")
     @CsvSource(delimiter = '|', textBlock = """
             no conditions                          | 50 30 20          | 50 30 20
@@ -133,14 +133,14 @@ class WeightsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"65536", "50-r0", "50-r101", "50-h101", "50-f0", "50-s0"})
-    void out_of_range_values_are_refused(String candidate) {
+    void out_of_range_weights_and_weight_factors_are_refused(String candidate) {
         assertThatThrownBy(() -> candidate(candidate))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("not");
     }
 
     @Test
-    void an_exclusion_cannot_have_slow_start_as_its_cause() {
+    void a_target_cannot_be_excluded_for_being_in_slow_start() {
         assertThatThrownBy(() -> new Exclusion(Cause.RECOVERING, ""))
                 .hasMessage("'recovering' only lowers a weight and cannot be an exclusion");
     }

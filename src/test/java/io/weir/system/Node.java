@@ -84,8 +84,8 @@ final class Node {
     }
 
     /**
-     * Simulates a power failure: ends the process and the data path. The caller unplugs the node first, so peers and
-     * clients are not notified.
+     * Simulates a power failure by killing the process and removing the data path. The caller must disconnect the node
+     * from the network first, so that peers and clients are not notified.
      */
     void powerOff() {
         isPowered = false;
@@ -95,15 +95,14 @@ final class Node {
 
     void configure(Configuration configuration) {
         lab.write(this + "-weir.edn", configuration.file(index, pins(), file("bird.ctl")));
-        // A name that is not in the hosts file fails at once, because no DNS server listens here.
+        // No DNS server listens on 127.0.0.1, so the lookup of a name that is not in the hosts file fails at once.
         lab.write(this + "-resolv.conf", "nameserver 127.0.0.1\n");
         writeHosts(configuration);
     }
 
     void writeHosts(Configuration configuration) {
         String text = Run.command("cat", "/etc/hosts") + "\n" + configuration.hosts();
-        // Write only if the text has changed: the file is rewritten in place, so a concurrent lookup would find it
-        // empty.
+        // Skip the write if the text is unchanged. Writing truncates the file, so a concurrent name lookup could fail.
         if (!text.equals(hosts)) {
             lab.write(this + "-hosts", text);
             hosts = text;
@@ -177,7 +176,7 @@ final class Node {
         processes.getLast().stop();
     }
 
-    /** Whether {@code weir-ready} tells keepalived that this node may hold the VIPs. */
+    /** Whether the node's ready file says "ready". keepalived lets a node hold the VIPs only if it does. */
     boolean mayHaveVips() {
         String name = pins().toString().substring(1).replace("/", "%2f");
         try {

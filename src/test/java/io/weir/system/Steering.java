@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.system;
 
-/** Directs the clients' packets to the nodes. */
+/** The mechanism (VRRP or BGP) that directs the clients' packets to the load balancer nodes in a system test. */
 interface Steering {
 
     /** A node that gets clients' packets. */
@@ -13,6 +13,6 @@ interface Steering {
     /** Lets a ready node receive traffic. Waits until the node is a VRRP backup, or its BGP routes are installed. */
     void join(Node node);
 
-    /** Called when a node is in standby or disconnected. Waits until the other nodes have taken over its traffic. */
+    /** Waits until the other nodes have taken over the traffic of a node that went into standby or was unplugged. */
     void leave(Node node);
 }

@@ -72,9 +72,8 @@ final class Trial {
     }
 
     /**
-     * Lets traffic run for a while, during which no connection may fail. The wait must exceed
-     * {@code History.LEAD_SECONDS}, because failures within that time before the next injected event are blamed on the
-     * event and tolerated.
+     * Lets traffic run for a while, during which no connection may fail. The test tolerates failures in the last {@code
+     * History.LEAD_SECONDS} before a disruptive event, so this wait must be longer than that to prove anything.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());
@@ -124,8 +123,8 @@ final class Trial {
     }
 
     /**
-     * Creates each client's persistence entry with a single connection. If a client's first connections overlapped,
-     * they could go to different servers.
+     * Opens one connection from each client, so that Weir stores the client's server for session persistence. If a
+     * client began with several concurrent connections instead, they could go to different servers.
      */
     private void storeClients(Service service) {
         for (Address client : traffic.clients(service)) {
@@ -151,8 +150,8 @@ final class Trial {
     /** Connects many clients while the servers accept nothing. The clients must wait and then be served. */
     private void burst(List<Service> services) {
         history.log("a burst of clients for busy servers");
-        // Relax the session persistence check during the burst. If a busy server does not answer, Weir retries the SYN
-        // on another server, so the client changes servers.
+        // During the burst, allow clients to change servers despite session persistence. If a busy server does not
+        // answer a SYN, Weir retries the SYN on another server.
         History.Period retries =
                 history.begin(Rule.POOL_CHANGES, one -> one.plan.service().has(Feature.RETRIES));
         List<Traffic.Prepared> clients = services.stream()

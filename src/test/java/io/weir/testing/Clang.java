@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Compiles C code for tests with the same flags as the launcher. */
+/** Compiles C code for tests, with the same compiler and flags as the {@code ./weir} launcher script. */
 public final class Clang {
 
     private static final String COMPILER = Run.command(

@@ -26,7 +26,7 @@ class RelayedFramesTest {
 
     private static final int FRAMES = 10_000;
 
-    /** One program numbers frames from 1 and sends them; the other adds up the numbers that it receives. */
+    /** Two BPF programs. One numbers frames from 1 and sends them, and the other sums the numbers that it receives. */
     private static final String PROGRAMS = """
             #include <linux/bpf.h>
             #include <bpf/bpf_helpers.h>

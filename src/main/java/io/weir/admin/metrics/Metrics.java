@@ -38,7 +38,6 @@ public final class Metrics {
             return contentType;
         }
 
-        /** Chooses the format for an {@code Accept} header, which is null if the request has none. */
         static Format of(@Nullable String accept) {
             return TextFormat.chooseContentType(accept).equals(OPEN_METRICS.contentType) ? OPEN_METRICS : PROMETHEUS;
         }
@@ -119,8 +118,8 @@ public final class Metrics {
         }
 
         /**
-         * Lists all metric families, even those without samples. A registry asks for the names only once, so a scrape
-         * that filters by name would otherwise miss families that get their samples later.
+         * Lists all metric families, even those that have no samples yet. A Prometheus registry asks for the names only
+         * once. If a family were missing here, a scrape that filters by name would never find it.
          */
         @Override
         public List<MetricFamilySamples> describe() {

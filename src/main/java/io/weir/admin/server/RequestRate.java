@@ -24,7 +24,7 @@ final class RequestRate {
         return true;
     }
 
-    /** Whether the next request would be allowed. */
+    /** Whether the next request would be allowed. Does not consume a token. */
     synchronized boolean hasRoom(long now) {
 
         tokens = Math.min(burst, tokens + Math.max(0, now - last) * perNano);

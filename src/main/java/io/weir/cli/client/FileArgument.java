@@ -12,7 +12,7 @@ public final class FileArgument {
     @Parameters(index = "0", arity = "0..1", paramLabel = "FILE", description = "Configuration file, as with -c")
     private @Nullable Path file;
 
-    /** Returns this argument's file, or else the file of the -c {@code option}. Throws if the two files differ. */
+    /** Returns the file given as a positional argument or with -c ({@code option}). Throws if they conflict. */
     public Optional<Path> or(@Nullable Path option) {
         refuseIf(
                 file != null && option != null && !file.equals(option),

@@ -130,7 +130,7 @@ public final class HostRequirements {
                     } catch (UntrustedFileException untrusted) {
                         found.add(String.valueOf(untrusted.getMessage()));
                     } catch (IOException unreadable) {
-                        // Report nothing: users must be able to check a configuration without access to this directory.
+                        // An unreadable directory is not an error, because unprivileged users may run this check.
                     }
                 });
         return found;

@@ -62,7 +62,7 @@ public final class SetupFiles {
         this(etc, setup.configuration(), Optional.of(setup), Optional.empty(), serviceGroup);
     }
 
-    /** Creates the files of a node that joins a cluster. Without {@code setup}, only Weir's own files are created. */
+    /** Prepares the files for joining a cluster. If {@code setup} is empty, keepalived and BIRD get no files. */
     public SetupFiles(Path etc, String configuration, Optional<Setup> setup, String keys) {
         this(etc, configuration, setup, Optional.of(keys), SetupHost.SERVICE_GROUP);
     }

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 public final class FactExchange {
 
-    /** The time allowed for peers to answer the synchronization requests that are still in flight. */
+    /** After health sharing is turned back on, the time that peers get to answer pending sync requests. */
     private static final long ANSWER_MS = 1_000;
 
     private final NodeId self;
@@ -45,7 +45,7 @@ public final class FactExchange {
     private final FactCounters counters = new FactCounters();
     private long nextExchange;
 
-    /** The time at which to resend this node's failed health checks to peers, after health sharing is re-enabled. */
+    /** When to resend this node's failed health check results. Set when the sharing of health is turned back on. */
     private long repeatFailuresAt = Long.MAX_VALUE;
 
     /** @param interval the time between two periodic synchronizations with a peer */
@@ -74,10 +74,10 @@ public final class FactExchange {
 
     /**
      * Restores the target state that was saved before a restart. The state keeps its original timestamps, so newer
-     * decisions of peers override it. Call this method first. The engine receives the state at the first call of {@link
-     * #configured}.
+     * decisions of peers override it. Call this method before any other. The engine receives the restored state when
+     * {@link #configured} is first called.
      *
-     * @param draining the peers that drains were waiting for
+     * @param draining the peers whose connection counts a target drain was still waiting for before the restart
      */
     public void restore(
             Map<FactKey, SharedFact> stored, Conditions conditions, Set<NodeId> draining, ClockReading clock) {
@@ -104,7 +104,7 @@ public final class FactExchange {
         learned(joined);
     }
 
-    /** Starts the timer after which this node reports that it is ready even if it has found no peer. */
+    /** Starts the timeout for finding peers. When it expires, this node becomes ready even if it is alone. */
     public void start(ClockReading clock) {
         peers.start(clock.now());
     }
@@ -123,7 +123,7 @@ public final class FactExchange {
             }
         }
         publish(keys, clock);
-        learned(standing); // pass the cluster's state to the engine, because it may overrule a local decision
+        learned(standing); // also pass the cluster's view of these targets to the engine; it may differ
     }
 
     /** Sends the operator's health overrides to the peers. An empty value removes a target's override. */
@@ -138,7 +138,7 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !put(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // queue the new overrides for the engine, so that they replace any older queued ones
+        learned(facts); // replaces any older overrides that are still queued for the engine
     }
 
     /** Stores a target's state. Returns false if the target is not configured here and the store is full. */
@@ -173,7 +173,7 @@ public final class FactExchange {
         return drains;
     }
 
-    /** Sets the health checks of all configured targets, including those that peers run. */
+    /** Records the health check definition of each configured target, even if only peers run that check. */
     public void checks(Map<ProxyTarget, HealthCheck> all, ClockReading clock) {
         sendChecks(trust.setChecks(all), clock);
     }
@@ -271,7 +271,7 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // Resend this node's failed checks, which peers ignored until they learned that sharing was re-enabled.
+            // Resend this node's failed check results. Peers ignored them while health sharing seemed to be off.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }
@@ -300,7 +300,7 @@ public final class FactExchange {
         });
     }
 
-    /** Handles a frame, and returns false if it is malformed. Frames from non-members are ignored; senders retry. */
+    /** Handles a frame; false if it is malformed. Ignores a sender that is not yet a member, as it will retry. */
     public boolean received(NodeId from, byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (peers.isUp(from)) {
@@ -372,7 +372,7 @@ public final class FactExchange {
         return peers.isReady();
     }
 
-    /** Returns the peers not yet synchronized since they joined, or since the last {@link #exchangeWithAll} call. */
+    /** Returns the peers with which no sync has finished since they joined, or since {@link #exchangeWithAll}. */
     public Set<NodeId> unsynchronizedPeers() {
         return peers.unsynced();
     }

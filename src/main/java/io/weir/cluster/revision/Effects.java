@@ -25,7 +25,11 @@ public final class Effects {
 
     private Effects() {}
 
-    /** Describes a change, one line per proxy. {@code stranded} counts each proxy's connections to removed targets. */
+    /**
+     * Describes a configuration change, with one line per proxy.
+     *
+     * @param stranded for each proxy, the number of open connections to targets that the change removes
+     */
     public static List<String> between(Desired before, Desired after, Map<String, Long> stranded) {
         Map<String, Proxy> changed = new LinkedHashMap<>();
         after.proxies().forEach(proxy -> changed.put(proxy.name(), proxy));

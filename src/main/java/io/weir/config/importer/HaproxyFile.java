@@ -116,8 +116,8 @@ final class HaproxyFile {
     }
 
     /**
-     * Reports a section that serves only HAProxy's built-in pages, such as statistics. A monitor page gets a warning,
-     * because upstream routers or balancers may poll it.
+     * Reports a section that serves only HAProxy's built-in pages, such as statistics. If the section has a health page
+     * ({@code monitor-uri} or {@code mode health}), adds a warning, because upstream devices may poll that page.
      */
     private void ownPage(Directive section) {
         if (!section.keyword().equals("backend")) {

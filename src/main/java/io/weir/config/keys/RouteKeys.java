@@ -24,7 +24,7 @@ public final class RouteKeys {
 
     private static final Map<String, Object> TARGETS_ONCE = Map.of("oneOf", JsonSchema.either("target", "targets"));
 
-    /** Used only to write source routes and their JSON schema. Parsing uses {@link #ofSources} instead. */
+    /** For serializing source routes and generating their JSON schema. Parsing uses {@link #ofSources} instead. */
     public static final Structure<SourceRoute> SOURCE_ROUTE = ofSources(GroupKind.ANY);
 
     public static final Structure<SniRoute> SNI_ROUTE = ofNames(GroupKind.ANY);
@@ -53,7 +53,7 @@ public final class RouteKeys {
                 .named("SniRoute", TARGETS_ONCE);
     }
 
-    /** Reads {@code :target} or {@code :targets}, which are synonyms. Writing always uses {@code :targets}. */
+    /** Parses {@code :target} or its synonym {@code :targets}. Generated configurations use {@code :targets}. */
     private static <R> Optional<Group> targets(Keys<R> keys, Kind<Group> group, Function<R, Group> value) {
         Optional<Group> one = keys.key("target", "a TARGET, or a vector of them")
                 .maybe(group, "this or `:targets`", _ -> Optional.empty());

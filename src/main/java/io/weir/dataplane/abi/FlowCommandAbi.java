@@ -1,6 +1,6 @@
 package io.weir.dataplane.abi;
 
-/** The structs for commands to the data path ("orders" in C), and for flows replicated from peers ("shadows"). */
+/** Layouts of the C structs for flow commands ("orders") and for replicas of peers' flows ("shadows"). */
 public final class FlowCommandAbi {
 
     public static final int SHADOW_OWNERS = ShadowState.OWNED.count();

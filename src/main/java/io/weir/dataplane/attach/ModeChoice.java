@@ -31,8 +31,8 @@ public final class ModeChoice {
     private ModeChoice() {}
 
     /**
-     * @param wanted the configured mode
-     * @param hasMembers whether a bond has NICs. An empty bond gets TC, so that NICs without XDP can still join it
+     * @param wanted the configured attachment mode
+     * @param hasMembers whether a bond has NICs. An empty bond gets TC, because XDP would bar NICs without XDP support
      * @return the mode and why it was chosen; the driver may still refuse {@code NATIVE}
      * @throws DataplaneException if the interface does not carry Ethernet frames
      */
@@ -43,7 +43,7 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
-        // Weir requests TC on lo by itself to serve local clients, so do not report "set by :xdp-mode".
+        // TC on lo is not the user's choice: Weir attaches there for local clients. So give a different reason.
         if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
             return new Attachment(wanted, "loopback has no native XDP");
         }

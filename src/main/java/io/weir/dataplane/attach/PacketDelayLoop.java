@@ -58,7 +58,7 @@ public final class PacketDelayLoop {
     private final HostRecord record;
     private final BpfObjects objects;
 
-    /** The index of the veth interface that receives the packets to be delayed; 0 if there is none. */
+    /** The index of the veth interface into which the data path sends packets to delay them; 0 if there is none. */
     private int first;
 
     public PacketDelayLoop(Use use, HostRecord record, BpfObjects objects) {

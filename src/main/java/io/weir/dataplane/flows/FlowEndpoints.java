@@ -13,7 +13,7 @@ import java.lang.foreign.MemorySegment;
 import java.time.Instant;
 import java.util.Optional;
 
-/** A view of a {@code struct flow_ends}, valid only as long as the underlying memory. */
+/** Reads a connection's client, VIP and target from a C {@code struct flow_ends}, without copying the memory. */
 record FlowEndpoints(MemorySegment struct) {
 
     IpAddress.Family family() {
@@ -49,12 +49,12 @@ record FlowEndpoints(MemorySegment struct) {
         return new Flow.Peer(Addresses.read(struct, address, family), port.getInt(struct));
     }
 
-    /** Reads a reason code from the enclosing struct, whose first member is this {@code flow_ends}. */
+    /** Reads a reason code. {@code field} belongs to a larger C struct that begins with this {@code flow_ends}. */
     Optional<Reason> reason(Field field) {
         return Optional.of(Reason.values()[field.getInt(struct)]).filter(reason -> reason != Reason.NONE);
     }
 
-    /** Reads a monotonic timestamp from the enclosing struct, and converts it to wall-clock time. */
+    /** Converts a monotonic timestamp to wall-clock time. {@code field} is in the C struct around this one. */
     Instant time(Field field) {
         return Instant.now().plusNanos(field.get(struct) - System.nanoTime());
     }

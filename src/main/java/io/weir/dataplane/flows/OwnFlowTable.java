@@ -49,7 +49,7 @@ public final class OwnFlowTable implements OwnFlows {
         this.maps = maps;
         this.codec = new FlowCommandCodec(jiffies, proxies);
         this.counters = counters;
-        // Identify the flow table by the BPF id of the targets map, which is unique and survives a table resize.
+        // Derive the flow table's id from the targets map. Unlike the flow map, it keeps its BPF id in a resize.
         this.table = boot() ^ maps.apply(MapShape.TARGETS).info().id();
     }
 

@@ -25,7 +25,7 @@ public final class PinDirectory {
 
     private static final String LINKS = "links";
 
-    /** The marker that shows that TC filters are attached. It is named like a pinned link, but is not a link. */
+    /** The name of an empty directory that exists among the pinned BPF links while TC filters are attached. */
     private static final String FILTERS = "tc-filters@clsact";
 
     private final Path root;

@@ -12,12 +12,12 @@ import io.weir.model.IpAddress;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 
-/** Routes health checks for direct server return through the map {@code checks}. Thread-safe. */
+/** Writes the BPF map {@code checks}, which routes health checks to direct server return targets. Thread-safe. */
 public record CheckTable(BpfMap checks) {
 
     /**
-     * Registers a health check that will connect from {@code ownPort} to the target. The data path rewrites the check's
-     * destination to the VIP, and delivers it like a client's connection. See {@code bpf/output/check.h}.
+     * Registers a health check that will connect from the local port {@code ownPort} to the target. The data path sends
+     * the check's packets to the target with the VIP as their destination. See {@code bpf/output/check.h}.
      *
      * @param client the address that the target replies to, if the target and the VIP have different address families
      */

@@ -72,7 +72,7 @@ public final class Counters implements DataPathCounts {
         }
     }
 
-    /** The counters of the BPF timer that removes expired flows, since its map was created. */
+    /** The statistics of the BPF timer that removes expired flows. They start when the BPF map is created. */
     public record Expiry(long flows, long expired, long slices, long rounds, long halfOpen) {}
 
     /** Returns how many packets needed special handling, by reason. Reasons with a count of 0 are omitted. */
@@ -121,7 +121,7 @@ public final class Counters implements DataPathCounts {
         read(map, indices, (index, value) -> visitor.accept(index, counts(map, value, open[index])));
     }
 
-    /** Passes each target's index with its counters on each CPU to the visitor. */
+    /** Calls the visitor once per target and CPU, with the target's index and that CPU's counters. */
     private void forEachCpu(Set<Integer> indices, BiConsumer<Integer, MemorySegment> visitor) {
         BpfMap map = maps.apply(MapShape.TARGET_COUNTERS);
         read(map, indices, (index, value) -> {
@@ -232,7 +232,7 @@ public final class Counters implements DataPathCounts {
         return counts;
     }
 
-    /** Adds up the traffic in the per-target counters and in the map {@code connections}; see count_traffic(). */
+    /** Returns the traffic per proxy and target. It is split over two BPF maps; see count_traffic() in bpf/. */
     @Override
     public Map<Place, Traffic> trafficByProxy(Set<Integer> indices) {
         Map<Place, Traffic> traffic = new HashMap<>();
@@ -345,7 +345,7 @@ public final class Counters implements DataPathCounts {
                 .sum();
     }
 
-    /** Returns how many reports of a kind ({@code enum budget_number}) a rate limit or full ring buffer has dropped. */
+    /** Counts the failure or trace reports lost to a rate limit or a full ring buffer; see enum budget_number. */
     public long omitted(int budget) {
         BpfMap map = maps.apply(MapShape.OMITTED);
         return sum(map, map.get(budget));

@@ -57,7 +57,7 @@ final class StructCopy {
         return new StructCopy(pieces);
     }
 
-    /** Whether a field is a little-endian number and so can be resized. The new field may be a byte array. */
+    /** Whether a field may change its width. A little-endian number may, even if it becomes a byte array. */
     private static boolean isResized(Btf.Field old, Field field) {
         return old.struct().isEmpty()
                 && old.count() == 1
@@ -72,7 +72,7 @@ final class StructCopy {
                 : Math.min(old.size(), field.size());
     }
 
-    /** Creates a copier for map keys. Returns empty unless both layouts have the same fields, apart from padding. */
+    /** Creates a copier for BPF map keys. Empty if the old and new structs differ in any field except padding. */
     static Optional<StructCopy> exact(Btf.Struct before, Layout layout) {
         boolean newMatches = layout.fields().stream()
                 .filter(field -> !field.name().startsWith("pad"))

@@ -76,12 +76,11 @@ public record CheckResults(
                 : UnhealthyOrigin.NONE;
     }
 
-    /** Returns the result of this node's own checks of the target, or UNKNOWN if there is none. */
+    /** Returns the result of this node's own health checks of the target, or UNKNOWN if there is none. */
     public Status status(ProxyTarget target) {
         return Optional.ofNullable(own.get(target)).map(HealthStatus::status).orElse(Status.UNKNOWN);
     }
 
-    /** Returns the error from this node's own checks of the target, or an empty string if there is none. */
     public String error(ProxyTarget target) {
         return Optional.ofNullable(own.get(target)).map(HealthStatus::error).orElse("");
     }

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Finds the changes of health, circuits and drains that this node has made and must send to its peers. */
+/** Finds this node's changes to targets' health, circuit breakers and drain state, for sending to its peers. */
 public final class Decisions {
 
     private Decisions() {}
@@ -37,9 +37,9 @@ public final class Decisions {
     }
 
     /**
-     * Lists the circuit and drain changes that this node has made.
+     * Lists the changes that this node has made to circuit breakers and to the drain state of targets.
      *
-     * @param before the state to compare with. It already includes the peers' updates, so these are not sent back
+     * @param before the earlier state. It includes the peers' updates, so that those do not count as local changes
      */
     public static List<Decision> between(Conditions before, State after) {
         Conditions now = after.conditions();

@@ -10,17 +10,17 @@ import java.util.Set;
 /**
  * Counts how many targets send their replies through each interface.
  *
- * @param paths the interface of each target. All targets are counted again when this map is replaced by another object
+ * @param paths the interface of each target. Replacing this map with another instance triggers a recount
  * @param targets the number of targets, by interface name; see also {@link #LOOPBACK_ADDRESS}
  */
 public record ReplyPaths(Optional<Map<Endpoint, String>> paths, Map<String, Integer> targets) {
 
-    /** The name under which targets on a loopback address are counted. No interface can have it. */
+    /** The pseudo interface name for targets on a loopback address. No real interface can have this name. */
     static final String LOOPBACK_ADDRESS = "loopback address";
 
     static final ReplyPaths UNKNOWN = new ReplyPaths(Optional.empty(), Map.of());
 
-    /** @param changed the map indices of the targets that were added or removed */
+    /** @param changed the BPF map indices of the targets that were added or removed since {@code previous} */
     static ReplyPaths of(State state, ImagePlan previous, Ids ids, Set<Integer> changed) {
         if (state.paths().isEmpty()) {
             return UNKNOWN;

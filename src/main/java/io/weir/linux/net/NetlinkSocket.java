@@ -40,7 +40,6 @@ public final class NetlinkSocket implements AutoCloseable {
         return Libc.socket("opening a netlink socket", AF_NETLINK, Libc.SOCK_RAW_CLOEXEC, protocol);
     }
 
-    /** Opens a NETLINK_ROUTE socket, which manages routes, interfaces and traffic control. */
     public static NetlinkSocket route() {
         return new NetlinkSocket(NETLINK_ROUTE);
     }

@@ -26,7 +26,7 @@ public final class Announcements {
 
     /** Reads the blackhole routes that earlier Weir processes with the same BPF pin path have left in the kernel. */
     public Announcements(Path pinPath) {
-        // This node recognizes its routes by their metric, which is a hash of the pin path. It must be positive.
+        // This node recognizes its own routes by their metric: a positive number hashed from the pin path.
         this.routes = new BlackholeRoutes((int) (PinLock.position(pinPath) >>> 1 | 1));
         routes.all()
                 .forEach(route -> present.add(new Route(

@@ -19,7 +19,6 @@ import java.util.List;
  */
 public record ListeningAddress(String section, String addressKey, String portKey, IpAddress address, int port) {
 
-    /** Returns the addresses of the admin API, the metrics server and the cluster port, if they are enabled. */
     public static List<ListeningAddress> of(ControlPlane control) {
         AdminApi admin = control.adminApi();
         ControlPlane.Metrics metrics = control.metrics();
@@ -43,7 +42,7 @@ public record ListeningAddress(String section, String addressKey, String portKey
         return binds(0);
     }
 
-    /** Whether this user could bind the address and port now. */
+    /** Whether this process could bind the address and port now. */
     public boolean isFree() {
         return binds(port);
     }

@@ -47,7 +47,7 @@ public final class VipFile {
         file.update(lines, "new VIPs do not reach keepalived");
     }
 
-    /** Builds the file's lines. Ignores /32 and /128 subnets, which only the master has, so that all nodes agree. */
+    /** Returns a line per address. Ignores /32 and /128 networks, which would differ between master and backup. */
     private static List<String> lines(Desired desired, HostAddresses host, Set<String> nodes) {
         host.networks()
                 .removeIf(network ->

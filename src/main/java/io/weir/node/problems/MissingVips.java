@@ -103,7 +103,7 @@ public final class MissingVips {
                             outages.add(new Outage(Kind.VIP_MISSING, vip.toString(), UnansweredAddresses.text(vip))));
         }
         Map<IpAddress, Holding> toStore = new TreeMap<>(held);
-        // Save only on-link VIPs. Others can be routed to this host, so their absence after a restart is no fault.
+        // Save only on-link VIPs. Other VIPs may be routed to this host, and may be unassigned after a restart.
         toStore.keySet().removeIf(vip -> !host.isOnLink(vip));
         stored.write(toStore);
         return outages;

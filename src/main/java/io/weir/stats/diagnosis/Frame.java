@@ -8,7 +8,6 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The beginning of an Ethernet frame. */
 public final class Frame {
 
     private static final int ETHERNET = 14;

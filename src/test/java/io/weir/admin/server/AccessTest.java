@@ -193,7 +193,10 @@ class AccessTest {
         }
     }
 
-    /** The server must check the client's address. With route_localnet set, other hosts can reach 127.0.0.1. */
+    /**
+     * Binding to 127.0.0.1 is not enough, because with route_localnet set, other hosts can reach that address. So the
+     * server must also check the client's address.
+     */
     @Test
     void without_a_key_other_hosts_are_refused_on_every_path() {
         try (Rig rig = new Rig()) {
@@ -209,7 +212,7 @@ class AccessTest {
     }
 
     @Test
-    void without_a_key_a_wildcard_origin_gets_only_read_access() throws IOException {
+    void without_an_api_key_the_cors_wildcard_origin_allows_only_reading() throws IOException {
         AdminApi settings = settings(Optional.empty(), Optional.empty(), Optional.empty(), List.of("*"));
         try (Rig rig = new Rig(settings)) {
             String[] origin = {"Origin", "https://evil.example"};
@@ -312,7 +315,7 @@ class AccessTest {
         }
     }
 
-    /** Opens more stalled connections than the server's limit. */
+    /** Opens more connections with unfinished requests than the admin API's connection limit allows. */
     @Test
     @Timeout(120) // generous, because it only has to catch a hung test
     void unfinished_requests_do_not_block_other_clients() throws IOException {

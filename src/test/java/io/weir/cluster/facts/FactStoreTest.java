@@ -83,7 +83,7 @@ class FactStoreTest {
     }
 
     @Test
-    void shared_target_state_starts_to_expire_only_when_the_target_is_removed() {
+    void the_state_of_a_target_starts_to_expire_only_when_the_target_is_removed_from_the_configuration() {
         store.configured(Set.of(KEY.target()), 0);
         store.put(KEY, DOWN, 0, 0);
         store.sweep(100 * STALE);

@@ -36,8 +36,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs the transcripts in {@code scenarios/}. A line with {@code >} is an event, and the lines below it are the
- * resulting writes in order. A line with {@code !} is the answer to the caller.
+ * Replays the transcripts in {@code scenarios/} against the engine. A line that starts with {@code >} is an input
+ * event. The lines below it are the expected writes to the data path, in order. A line that starts with {@code !} is
+ * the engine's expected response to the caller.
  */
 class ScenarioTest {
 
@@ -122,7 +123,7 @@ class ScenarioTest {
                 case "flows" -> rig.flows.put(Integer.valueOf(first(rest)), Long.valueOf(after(rest)));
                 case "refuse" ->
                     rig.dataplane.refuses = write -> WriteText.of(write).startsWith(rest) && !rest.isBlank();
-                case "empty" -> rig.dataplane.emptyGroups = true; // lets the fake accept a group without targets
+                case "empty" -> rig.dataplane.emptyGroups = true; // the fake data path then accepts empty groups
                 case "restart" -> rig.restart();
                 case "hooks" ->
                     rig.engine
@@ -162,8 +163,8 @@ class ScenarioTest {
         }
 
         /**
-         * Sets a target's counters from a text such as {@code 1 active 5 syns 9 handshakes 7 resets 1 timeouts 0 early
-         * 0}.
+         * Sets a target's counters from a text such as {@code 1 active 5 syns 9}. The first word is the target's index,
+         * and the rest are pairs of a counter's name and its value.
          */
         private void tally(String text) {
             Map<String, Long> counts = new HashMap<>();
@@ -182,7 +183,9 @@ class ScenarioTest {
                             counts.getOrDefault("early", 0L)));
         }
 
-        /** Parses a text such as {@code source 10 20}, with the rate per second and the burst. */
+        /**
+         * Parses a rate limit such as {@code source 10 20}: per source, 10 connections a second, with a burst of 20.
+         */
         private static RateLimits limits(String text) {
             String[] words = text.split(" ");
             Rate rate = new Rate(Integer.parseInt(words[1]), Integer.parseInt(words[2]));

@@ -96,7 +96,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void the_default_source_address_is_an_on_link_VIP_or_else_the_host_address() {
+    void the_default_nat_source_address_is_an_on_link_VIP_or_else_the_host_address() {
         assertThat(Node.of(LISTED, "", NEAR).uses()).containsExactly(use(SPARE, Origin.LISTED));
         assertThat(Node.of(FULL, ":source-addresses [\"192.0.2.81\"]", NEAR).uses())
                 .containsExactly(use(SPARE, Origin.LISTED));
@@ -136,7 +136,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void an_unassigned_source_address_is_reported_only_on_the_host_that_has_the_VIP() {
+    void an_unassigned_nat_source_address_is_reported_only_on_the_host_that_has_the_VIP() {
         assertThat(Node.of(LISTED, PAIR, NEAR, VIP).obstacles(true))
                 .singleElement()
                 .asString()
@@ -146,7 +146,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_source_address_that_equals_a_target_address_is_reported() {
+    void a_nat_source_address_that_equals_a_target_address_is_reported() {
         assertThat(Node.of(FULL + ":source-addresses [\"192.0.2.21\"]", "", NEAR, VIP)
                         .obstacles(true))
                 .singleElement()
@@ -167,7 +167,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_reply_interface_is_reported_if_the_data_path_is_not_attached_to_it() {
+    void an_interface_that_receives_replies_is_reported_if_the_data_path_is_not_attached_to_it() {
         assertThat(Node.of(FULL, "", FAR).obstacles(false))
                 .singleElement()
                 .asString()
@@ -175,7 +175,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_source_address_that_does_not_fail_over_with_the_VIP_causes_a_warning() {
+    void a_nat_source_address_that_does_not_fail_over_with_the_VIP_causes_a_warning() {
         assertThat(Node.of(FULL, PAIR, FAR).risks(VIP))
                 .singleElement()
                 .asString()
@@ -199,7 +199,7 @@ class SourceObstaclesTest {
             ''                             | :source-addresses ["192.0.2.80"]                                   | is the same on all nodes
             :source-addresses ["10.9.0.1"] | :revisions true :source-networks ["10.9.0.0/28"]                   | is the same on all nodes
             """)
-    void with_BGP_a_source_address_that_can_lose_connections_causes_a_warning(
+    void with_BGP_a_nat_source_address_causes_a_warning_if_it_can_break_connections(
             String keys, String settings, String warning) {
         assertThat(Node.of(FULL + keys, BGP + settings, FAR).risks())
                 .singleElement()
@@ -208,7 +208,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void an_address_in_a_source_network_needs_no_interface_and_causes_no_warning() {
+    void an_address_in_a_nat_source_network_need_not_be_assigned_to_an_interface() {
         Node node = Node.of(FULL, BGP + ":source-addresses [\"10.9.0.1\"] :source-networks [\"10.9.0.0/28\"]", FAR);
         assertThat(node.risks()).isEmpty();
         assertThat(node.obstacles(true)).isEmpty();
@@ -229,7 +229,7 @@ class SourceObstaclesTest {
     }
 
     @Test
-    void a_target_in_a_source_network_is_reported() {
+    void a_target_whose_address_is_in_a_nat_source_network_is_reported() {
         assertThat(Node.of(FULL, BGP + ":source-networks [\"10.0.0.0/28\"]", FAR)
                         .obstacles(true))
                 .singleElement()

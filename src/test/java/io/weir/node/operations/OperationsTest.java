@@ -113,7 +113,7 @@ class OperationsTest {
     }
 
     @Test
-    void a_failed_lookup_keeps_the_address_of_an_existing_route() {
+    void a_failed_dns_lookup_does_not_change_the_address_of_an_existing_source_route() {
         loadBalancer.routes("web").add(new SourceRoute(OFFICE, group("10.0.0.3"), false));
         resolverAnswers.set(false);
 
@@ -127,7 +127,7 @@ class OperationsTest {
     }
 
     @Test
-    void the_status_of_a_target_includes_its_weight_and_map_index() {
+    void the_status_of_a_target_includes_its_weight_and_its_bpf_map_index() {
         loadBalancer
                 .proxies()
                 .replaceTargets(

@@ -98,7 +98,7 @@ class FlowEventAdapterTest {
         assertThat(opened).extracting(FlowRecord::age).containsExactly(Duration.ofMinutes(7));
     }
 
-    /** Flows of a removed proxy stay open until they end. */
+    /** Removing a proxy does not close its connections, so their flows must still be replicated. */
     @Test
     void a_flow_of_a_removed_proxy_is_replicated_with_an_empty_proxy_name() {
         Connection connection =
@@ -123,7 +123,7 @@ class FlowEventAdapterTest {
     }
 
     @Test
-    void a_flow_that_is_reset_for_being_idle_is_replicated_as_deleted_with_its_idle_time() {
+    void when_weir_resets_an_idle_flow_peers_are_sent_the_deletion_and_the_idle_time() {
         Connection connection = to(Optional.of(Endpoint.of("10.0.0.1", 8080)));
         Duration idle = Duration.ofSeconds(61);
         adapter.seen(
