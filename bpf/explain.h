@@ -143,8 +143,9 @@ __noinline bool assign_unless_in_conflict(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Checks whether the selected target is unusable, for example because the same client port is already connected to that
- * target through another listener. If so, predicts the target that reselect_target() would choose instead.
+ * Checks whether the selected target is unusable for this connection. For example, the client may already be connected
+ * to that target from the same port, through another listener. If the target is unusable, predicts which target
+ * reselect_target() would choose instead.
  */
 __noinline enum reason explain_conflict(struct scratch *scratch)
 {
@@ -190,7 +191,7 @@ __noinline bool explain_is_over(struct scratch *scratch)
 	return !is_open(flow, flow_word(flow)) || is_closed_unseen(flow, flow_word(flow));
 }
 
-/* Whether track_syn() would reuse the record in scratch->entry for the client's next connection. */
+/* Whether track_syn() would reuse the existing flow record in scratch->entry for the client's next connection. */
 __noinline bool explain_is_reused(struct scratch *scratch)
 {
 	struct service *service = scratch ? listener_find(&scratch->packet) : NULL;

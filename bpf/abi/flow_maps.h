@@ -27,9 +27,9 @@ struct {
 } flows SEC(".maps");
 
 /*
- * A map of maps. Its only element is the index that finds a flow by its NAT source port, see flow/port_index.h. User
- * space creates the index only when a listener needs source NAT, which saves memory on other hosts. Writers: user space
- * for this outer map, and the data path for the index.
+ * Holds the port index, which finds a flow by its NAT source port (see flow/port_index.h). This is a map of maps with
+ * one element, so that user space can create the index later, once a listener needs source NAT. That saves memory on
+ * hosts without source NAT. Writers: user space for this outer map, and the data path for the index.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY_OF_MAPS);
@@ -74,8 +74,8 @@ struct {
 } expiry_state SEC(".maps");
 
 /*
- * The connections that bypass the VIP (flow/direct.h). The key has the addresses and ports of the target's replies.
- * Writer: data path.
+ * The connections that clients open through this host to a target's own address instead of a VIP (see flow/direct.h).
+ * The key has the addresses and ports of the target's replies. Writer: data path.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);

@@ -7,7 +7,7 @@
 
 /* clang-format off */
 
-/* Values of flow.source that are not an index in the map sources. */
+/* Special values of flow.source. All other values are indices in the BPF map "sources". */
 enum source_number {
 	SOURCE_NONE = 0,
 	SOURCE_VIP = 255, /* the source address is the flow's VIP */
@@ -23,8 +23,9 @@ struct port_slot {
 	__u32 flow;  /* the flow's id */
 	__be16 port; /* 0: the slot was never used */
 	/*
-	 * The port's TIME-WAIT state at the target, or 0 if there is none. The high 5 bits are the high bits of the
-	 * last TCP sequence number. The low 11 bits are the time at which TIME-WAIT began. See mode/source_port.h.
+	 * Describes this port's previous connection, which the target may still have in TIME-WAIT; 0 if there is none.
+	 * The high 5 bits are the high bits of that connection's last TCP sequence number. The low 11 bits are the time
+	 * at which TIME-WAIT began. See mode/source_port.h.
 	 */
 	__u16 rest;
 };
@@ -36,9 +37,9 @@ struct port_set {
 	struct port_slot slots[PORT_SLOTS];
 	__u32 reservations; /* incremented whenever a slot of this set is reserved */
 	/*
-	 * Identifies the last client that proved its address is not spoofed, by answering a SYN challenge. The value is
-	 * a hash of that address. The address also selects the set in which the value is stored. See
-	 * flow/syn_challenge.h.
+	 * A hash of the IP address of the last client that answered a SYN challenge, which proves that the address is
+	 * not spoofed. This field is unrelated to the slots above: the client's address determines which port_set
+	 * stores the hash. See flow/syn_challenge.h.
 	 */
 	__u32 proof;
 };
@@ -56,7 +57,7 @@ struct port_key {
 };
 WEIR_ASSERT_SIZE(struct port_key, 16);
 
-/* A source address and port that a new flow could get. */
+/* A candidate source address and port for a new flow, found by the search for a free NAT source port. */
 struct port_offer {
 	__be16 port;
 	__u8 source;
@@ -70,13 +71,14 @@ WEIR_ASSERT_SIZE(struct port_offer, 8);
 /* What the search for a source port has found so far. */
 struct port_choice {
 	struct port_offer cheapest;
-	/* Of the ports tried so far, the one whose half-open flow has been idle the longest. */
+	/* The best port to take from a half-open flow: of those tried so far, the one that has been idle longest. */
 	struct port_offer oldest;
 	__u32 half_open;	  /* how many of the ports tried belong to half-open flows */
 	__u32 sequence;		  /* the sequence number of the new flow's SYN */
 	/*
-	 * Marks the targets whose source ports a SYN flood has used up, as seen by this CPU. Each entry holds a
-	 * flood_mark(), which encodes the target and the time. This is the only field that is kept between packets.
+	 * The targets for which this CPU found no free source port because of a SYN flood. Each entry encodes a target
+	 * and a time, see flood_mark(). Unlike the other fields, this field keeps its value from one packet to the
+	 * next.
 	 */
 	__u32 flooded[FLOODED_TARGETS];
 };

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Translates an ICMP error between ICMP and ICMPv6 (RFC 7915 sections 4.2, 4.3, 5.2 and 5.3). Both the outer and the
- * quoted IP header change their length, so the new error is built in the per-CPU answer buffer.
+ * Translates an ICMP error between ICMP and ICMPv6 (RFC 7915 sections 4.2, 4.3, 5.2 and 5.3). Both the outer IP header
+ * and the quoted IP header change their length. So the translated error is built in a per-CPU output buffer (struct
+ * answer) rather than in place.
  */
 #ifndef WEIR_OUTPUT_CROSS_FAMILY_ICMP_H
 #define WEIR_OUTPUT_CROSS_FAMILY_ICMP_H
@@ -19,7 +20,7 @@
 #define ICMPV6_PARAMETER_PROBLEM 4
 #define ICMPV6_UNKNOWN_NEXT_HEADER 1
 #define NO_FIELD -1
-/* How much of the quoted transport header and data is kept: as much as fits in an ICMP error for IPv4. */
+/* The maximum number of bytes to keep after the quoted IP header. This many fit in an ICMP error for IPv4. */
 #define QUOTED_MAX_BYTES (ICMP_ERROR_MAX_BYTES - 2 * sizeof(struct iphdr) - sizeof(struct icmp_header))
 
 /* Maps the pointer of a "parameter problem" from an IPv4 header field to its IPv6 counterpart (RFC 7915 figure 3). */
@@ -91,8 +92,8 @@ __noinline bool icmp_header_to_ipv6(struct icmp_header *icmp)
 }
 
 /*
- * Converts the header of an ICMPv6 error to ICMP. Returns false if ICMP has no such error. "overhead" is how much
- * longer the quoted packet's IP headers are than an IPv4 header.
+ * Converts the header of an ICMPv6 error to ICMP. Returns false if ICMP has no such error. "overhead" is the size of
+ * the quoted packet's IPv6 headers minus the size of an IPv4 header. It is subtracted from the reported MTU.
  */
 __noinline bool icmp_header_to_ipv4(struct icmp_header *icmp, __u32 overhead)
 {
@@ -122,7 +123,10 @@ __noinline bool icmp_header_to_ipv4(struct icmp_header *icmp, __u32 overhead)
 	}
 }
 
-/* The translated error gets a new checksum, which would hide any corruption. So the old one is verified first. */
+/*
+ * Verifies an ICMP error's checksum before translation. Translation computes a new checksum, which would hide any
+ * corruption.
+ */
 static __always_inline bool icmp_has_valid_checksum(hook_context *context, const struct packet *packet)
 {
 	__u32 length = packet->network + packet->bytes - packet->transport;
@@ -158,8 +162,8 @@ __noinline int quoted_transport_rewrite(hook_context *context, struct scratch *s
 }
 
 /*
- * Builds the translated error in the answer buffer, and returns its length, or 0 on failure. "payload" is the result of
- * quoted_transport_rewrite().
+ * Builds the translated ICMP error in the per-CPU output buffer (struct answer). Returns its length, or 0 on failure.
+ * "payload" is the original length of the quoted packet's IP payload, as returned by quoted_transport_rewrite().
  */
 __noinline int icmp_build(hook_context *context, struct scratch *scratch, struct icmp_header *icmp, __u32 payload)
 {

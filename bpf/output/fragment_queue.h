@@ -17,8 +17,8 @@
 
 #define QUEUE_MAX_FRAGMENTS 512 /* fragments beyond this limit are passed to the kernel */
 /*
- * A TCP segment is queued only if fewer than this many packets are waiting. This leaves room for fragments. It also
- * keeps one trip through the rate-limited veth pair below 13 ms.
+ * A TCP segment is queued only if fewer than this many packets are waiting. The rest of the queue is reserved for IP
+ * fragments. Waiting packets loop through a rate-limited veth pair, and this limit keeps one loop below 13 ms.
  */
 #define QUEUE_MAX_SEGMENTS 256
 #define FRAGMENT_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */
@@ -48,8 +48,8 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	if (!settings || !queue || !queue->interface)
 		return false;
 	/*
-	 * queue->fragments counts the waiting packets. If no packet has passed through the veth pair for a second, they
-	 * were all lost, so reset the count. This happens, for example, when the veth pair is set down.
+	 * queue->fragments counts the packets that wait by looping through the veth pair. If none has come back for a
+	 * second, all of them were lost, so reset the count. This happens, for example, when the veth pair is set down.
 	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;

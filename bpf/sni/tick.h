@@ -12,9 +12,9 @@
 
 #define WAKEUPS_PER_TICK 256 /* keeps the injected segments well below a CPU's backlog limit of 1,000 packets */
 /*
- * While a connection's timer is overdue, one empty segment per second is injected to trigger its timeout handling. If
- * this many segments have no effect, the connection's listener or interface must have been removed. The connection is
- * then abandoned.
+ * While a connection's timer is overdue, the data path injects one empty segment per second to trigger the timeout
+ * handling. After this many segments without effect, it abandons the connection, because the connection's listener or
+ * interface must have been removed.
  */
 #define WAKEUP_TRIES 5
 
@@ -24,15 +24,19 @@ static __always_inline bool is_due(__u32 time)
 }
 
 /*
- * Whether at most "duration" jiffies have passed since "time". The 32-bit clock wraps around, so a very old time can
- * appear to be in the future. elapsed() returns 0 for such a time, so it cannot be used here.
+ * Whether at most "duration" jiffies have passed since "time". This function does not use elapsed(), because the 32-bit
+ * clock wraps around. A very old time can appear to be in the future, and elapsed() would then return 0, as if the time
+ * were recent.
  */
 static __always_inline bool is_recent(__u32 time, __u32 duration)
 {
 	return jiffies() + 1 - time <= duration;
 }
 
-/* Starts the timer packet as a copy of the current packet, unless a timer packet is already circulating. */
+/*
+ * Starts the timer packet, which drives SNI timeouts by looping through a veth pair. It is created by cloning the
+ * current packet. Does nothing if a timer packet is already looping.
+ */
 static __always_inline void tick_start(hook_context *context, const struct settings *settings)
 {
 	struct hello_state *state = hello_state_find();
@@ -44,8 +48,8 @@ static __always_inline void tick_start(hook_context *context, const struct setti
 }
 
 /*
- * If a connection's timer has expired, injects an empty segment to trigger its timeout handling. Returns the number of
- * injected segments: 0 or 1.
+ * Checks the timer of one SNI-routed connection. If it has expired, injects an empty TCP segment, whose processing then
+ * handles the timeout. Returns the number of injected segments: 0 or 1.
  */
 __noinline int hello_wake(hook_context *context, __u32 set, __u32 way)
 {
@@ -78,8 +82,9 @@ __noinline int set_wake(hook_context *context, __u32 index)
 }
 
 /*
- * Handles the timer packet: starts the timeout handling of each connection whose timer has expired, and sends the
- * packet around the veth pair again. If several timer packets circulate, they share the work through state->cursor.
+ * Handles the timer packet, which loops through a veth pair to drive SNI timeouts. Starts the timeout handling of each
+ * connection whose timer has expired, then sends the packet around again. If there are several timer packets, they
+ * share the work through state->cursor.
  */
 static __always_inline int tick(hook_context *context)
 {

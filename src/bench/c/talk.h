@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * One non-blocking connection of the benchmark's TLS client or server. After the handshake the server either sends one
- * byte and closes, or streams data indefinitely. Keys and recorded flights are files in the working directory.
+ * byte and closes, or streams data indefinitely. The TLS keys and the recorded handshake messages ("flights") are
+ * stored in files in the working directory.
  */
 #ifndef WEIR_BENCH_TALK_H
 #define WEIR_BENCH_TALK_H
@@ -24,7 +25,7 @@ struct talk {
 	bool is_server;
 	bool has_shaken;
 	SSL *tls;   /* NULL if a recorded handshake is replayed instead of real TLS */
-	int flight; /* the index of the handshake flight that is being replayed */
+	int flight; /* the index of the current flight (the handshake messages that one side sends in one go) */
 	size_t at;  /* the bytes of the current flight that have been sent or received */
 	double began;
 	long received; /* bytes received after the handshake */

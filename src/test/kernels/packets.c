@@ -175,7 +175,10 @@ static bool step(const char *program, int interface, int family, struct frame fr
 	return check(verdict == sent_on(program) && is_between(&frame, family, between[0], between[1], mac), line);
 }
 
-/* Sends a handshake and a first segment, and returns whether the connection is confirmed afterwards. */
+/*
+ * Sends a handshake and one more segment from the target. The program "there" handles the client's packets, and "back"
+ * handles the target's. Returns whether the flow table then has the connection as established.
+ */
 static bool connect_through(const char *there, const char *back, int family, int interface, __u16 client_port)
 {
 	struct party client = party(family, "10.0.0.2", "fd00::2", client_port);
@@ -225,7 +228,7 @@ static void write_target(int family, __u32 index, __u32 slice)
 	struct party party_of = party(family, "10.0.0.3", "fd00::3", TARGET_PORT);
 	struct target target = { .port = htons(TARGET_PORT), .family = family };
 	struct target_key key = { .port = htons(TARGET_PORT), .family = family };
-	/* Each map value packs several Maglev slots. The first slot of this value gets the target's index. */
+	/* One 64-bit map value holds several Maglev slots. Put the target's index into the first slot. */
 	__u64 word = index;
 	struct group group = { .offset = SLOTS_IN_WORD * index, .size = 1 };
 

@@ -17,7 +17,7 @@ final class Cards implements Part {
     private static final String NATIVE = "native";
     private static final String NFTABLES = "nftables";
 
-    /** The measured samples of each load balancer, in the column order of the report. */
+    /** The samples of each load balancer. The order of the keys is the order of the report's columns. */
     private final Map<String, List<double[]>> turns = new LinkedHashMap<>();
 
     @Override

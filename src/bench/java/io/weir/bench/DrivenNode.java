@@ -20,9 +20,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A running Weir node, built from any checkout, whose XDP program gets its packets from a {@link Driver}. This class
- * controls the node only through its configuration file and packets. So it works with any revision that supports the
- * requested forwarding mode.
+ * A running Weir node whose XDP program gets its packets from a {@link Driver}. The node may be built from any Git
+ * commit that supports the requested forwarding mode. That is possible because this class controls the node only
+ * through its configuration file and through packets.
  */
 final class DrivenNode implements AutoCloseable {
 
@@ -43,7 +43,10 @@ final class DrivenNode implements AutoCloseable {
     private final int clientSide;
     private final int serverSide;
 
-    /** Starts a node. {@code slot} is the index of the node's program in the driver, and must be unique. */
+    /**
+     * Starts a node. {@code slot} is the position of the node's XDP program in the {@link Driver}'s program array. Each
+     * node needs a different slot.
+     */
     DrivenNode(Checkout checkout, Mode mode, Driver driver, int slot) throws Exception {
         this(checkout, mode, false, driver, slot);
     }
@@ -123,11 +126,11 @@ final class DrivenNode implements AutoCloseable {
     }
 
     /**
-     * Completes the handshakes of the flows with the numbers from 0 to {@code flows - 1}.
+     * Completes the handshakes of {@code flows} connections, numbered from 0.
      *
-     * @return a reply on the last of these connections. The driver normally patches each flow's client address and port
-     *     into a frame, but it cannot compute a translated port. So this frame's patch offsets point at the source MAC
-     *     address, which nothing reads
+     * @return a reply from the target on the last connection. The driver overwrites the client's address and port in
+     *     every frame, but must not do so here, because it does not know the port after NAT. So the returned frame
+     *     directs those writes to its source MAC address, which nothing reads
      */
     Driver.Step establish(Addresses net, int flows) throws Exception {
         return router.inside(Router.BALANCER, () -> {
@@ -147,8 +150,8 @@ final class DrivenNode implements AutoCloseable {
     List<Driver.Step> handshake(Addresses net) {
         Driver.Step syn = fromClient(Frame.toVip(net, Frame.SYN, 1, 0));
         Driver.Step ack = fromClient(Frame.toVip(net, Frame.ACK, 2, 1001));
-        // The driver replaces only the last word of an address, so the reply's template must already have the prefix of
-        // the translated source addresses.
+        // The driver replaces only the last 32 bits of the reply's destination address. With full NAT, the template
+        // must therefore already contain the upper bits of the NAT source addresses.
         byte[] source =
                 mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
         Addresses seen = new Addresses(net.family(), source, net.vip(), net.target());
@@ -157,9 +160,9 @@ final class DrivenNode implements AutoCloseable {
     }
 
     /**
-     * Opens the connections with the numbers from {@code first} on, and returns the median nanoseconds of a handshake.
-     * Each packet is run with a separate system call, so that TC can get the packets that XDP passes. The result
-     * therefore includes the time to read the clock for each packet, and is useful only for comparisons.
+     * Opens {@code flows} connections, numbered from {@code first}, and returns the median time per handshake in
+     * nanoseconds. Each packet needs its own system call, so that a packet that XDP passes on can then be given to TC.
+     * Each call also includes the cost of reading the clock, so the result is useful only for comparisons.
      */
     double measureSingleHandshakes(Addresses net, int first, int flows) throws Exception {
         Frame syn = Frame.toVip(net, Frame.SYN, 1, 0).withoutPayload(net);
@@ -205,7 +208,7 @@ final class DrivenNode implements AutoCloseable {
         return new Forwarded(tc.packet(), xdp.nanos() + tc.nanos());
     }
 
-    /** Fails unless the node has this many established connections. That shows that the handshakes were completed. */
+    /** Checks that the handshakes were completed: fails unless the node has this many established connections. */
     void requireEstablished(int connections) {
         String command = "connections --state established --limit " + connections + " --pin-path " + node.pins();
         String count = router.in(Router.BALANCER, node.checkout().command(command) + " | grep -c ^tcp || true")
@@ -237,7 +240,10 @@ final class DrivenNode implements AutoCloseable {
                 .array();
     }
 
-    /** Addresses a reply to the source of a forwarded packet. The data path does not verify checksums. */
+    /**
+     * Returns {@code reply} with its destination set to the source address and port of {@code forwarded}. The checksums
+     * are not updated, because the data path does not verify them.
+     */
     private static byte[] replyTo(byte[] forwarded, Frame reply, Addresses net) {
         int length = net.target().length;
         int source = ETHERNET + (net.v4() ? 12 : 8);
@@ -266,9 +272,9 @@ final class DrivenNode implements AutoCloseable {
     }
 
     /**
-     * Returns the median nanoseconds of one packet in the TC program. The program changes the packet, so each run needs
-     * a separate system call. The result therefore includes the time to read the clock for each run, and is useful only
-     * for comparisons.
+     * Returns the median time that the TC program takes per packet, in nanoseconds. The program modifies the packet, so
+     * the kernel cannot repeat the run, and each run needs its own system call. Each run then also includes the cost of
+     * reading the clock, so the result is useful only for comparisons.
      */
     double measureTc(Driver.Step step, int packets) throws Exception {
         TestRun run = TestRun.skb(step.frame().bytes(), step.interfaceIndex(), step.interfaceIndex());

@@ -28,10 +28,10 @@ final class Driver implements AutoCloseable {
         SEQUENCE
     }
 
-    /** What a step does with the source address and port that the measured program chose for each flow. */
+    /** How a {@link Step} uses the translated source address and port that the load balancer chose for a flow. */
     enum Sources {
         IGNORE,
-        /** Records the source address and port of the forwarded packet. Its address family must not change. */
+        /** Addresses the frame to the source that {@link #RECORD} has saved for the flow, instead of to the client. */
         RECORD,
         /** Sends the frame to the recorded source instead of the client. */
         REPLY
@@ -96,8 +96,9 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * Attaches the generator to an unused interface of the calling thread's namespace. Otherwise the kernel adds the
-     * program to its XDP dispatcher before each run and removes it afterwards, which takes tens of milliseconds.
+     * Attaches the packet generator, an XDP program, to an unused interface of the calling thread's namespace. This
+     * keeps the generator in the kernel's XDP dispatcher. Otherwise the kernel would add it before each test run and
+     * remove it afterwards, which takes tens of milliseconds.
      */
     BpfLink attachTo(int interfaceIndex) {
         return BpfLink.xdp(object.program("drive"), interfaceIndex, Xdp.Mode.NATIVE);
@@ -133,8 +134,8 @@ final class Driver implements AutoCloseable {
             long first = plan.get("sequence");
             for (Step step : wanted.steps()) {
                 plan.set("sequence", first);
-                // Each run of the BPF program records the translated source of the previous run's flow. So one extra
-                // run is needed for the last flow.
+                // The driver records a flow's translated source address one run late, when it starts the next flow. So
+                // recording the last flow of the batch takes one extra run.
                 nanos += take(step, step.sources() == Sources.RECORD ? TOGETHER + 1 : TOGETHER, action);
             }
         }
@@ -164,8 +165,9 @@ final class Driver implements AutoCloseable {
     }
 
     /**
-     * Checks a program's return value, and accepts XDP_TX in place of XDP_REDIRECT. The benchmark injects some replies
-     * on the client-side interface, so they leave through the interface on which they arrived.
+     * Whether a program returned the expected XDP action. XDP_TX is accepted in place of XDP_REDIRECT, because the
+     * benchmark injects some replies on the client-side interface. The program sends such a reply back out of the same
+     * interface, for which it returns XDP_TX.
      */
     private static boolean isAsWanted(int action, int wanted) {
         return action == wanted || (wanted == XDP_REDIRECT && action == XDP_TX);

@@ -25,7 +25,7 @@ final class Http implements Part {
     private static final String WEIR_TC = "weir TC";
     private static final String HAPROXY = "HAProxy";
 
-    /** The port on which nginx expects plain HTTP. On the next port, it expects a PROXY protocol header first. */
+    /** The port on which nginx serves plain HTTP. On {@link #WITH_HEADER}, it expects a PROXY protocol header first. */
     static final int HTTP = 8080;
 
     static final int WITH_HEADER = 8081;
@@ -216,7 +216,10 @@ final class Http implements Part {
                 .noting(String.format(Locale.ROOT, "an XDP program that only passes adds %.1f µs", added(cpu, PASS))));
     }
 
-    /** Returns the CPU time that a load balancer adds to plain routing: the median of the differences per round. */
+    /**
+     * Returns how much more CPU time a load balancer uses than plain routing. The difference is computed for each round
+     * of the benchmark, and the median is returned.
+     */
     private static double added(Row cpu, String contender) {
         return Math.max(
                 0,

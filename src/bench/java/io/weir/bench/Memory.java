@@ -12,7 +12,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.DoubleStream;
 
-/** Measures the memory of the node's process after health checks, scrapes and requests, with a full flow table. */
+/**
+ * Measures the memory use of a node's process that has a full flow table. The node runs health checks, and serves
+ * Prometheus scrapes and admin API requests.
+ */
 final class Memory implements Part {
 
     private static final String WEIR = "weir";
@@ -22,7 +25,7 @@ final class Memory implements Part {
     /** How long the node runs its health checks before its memory is first measured. */
     private static final int WARM_SECONDS = 10;
 
-    /** The benchmark takes {@code LOOKS * loadSeconds} memory samples, one per second; see {@link Effort}. */
+    /** The number of memory samples (one per second) is this factor times {@code Effort.loadSeconds()}. */
     private static final int LOOKS = 20;
 
     private static final String API = "http://127.0.0.1:8081/api/v1/";

@@ -18,7 +18,6 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An error response of the admin API. */
 public final class HttpError extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -54,7 +53,6 @@ public final class HttpError extends RuntimeException {
         this(status, code, message, List.of(), Map.of());
     }
 
-    /** A 422 response for an invalid body or parameter. */
     public static HttpError invalid(List<Detail> details) {
         String first =
                 details.getFirst().path().isEmpty() ? "" : details.getFirst().path() + ": ";

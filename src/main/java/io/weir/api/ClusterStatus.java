@@ -18,8 +18,8 @@ import java.util.TreeSet;
  * @param seeds the peers that this node contacts to join the cluster, and retries while they are missing
  * @param insecure whether this node runs without keys on an address that other hosts can reach
  * @param keys the number of keys in the keyring; 0 if links are not encrypted
- * @param behind the state that this node must still receive before it is ready; empty after its first synchronization
- * @param trouble why this node could not join the cluster, or which seeds do not answer if it has no peers
+ * @param behind what this node has yet to receive from peers before it is ready; empty after the first synchronization
+ * @param trouble why this node could not join the cluster. If it has no peers, lists the seeds that do not answer
  * @param facts the progress of sharing health, circuit and drain states with peers
  * @param flows the state of connection replication; NONE if disabled
  * @param promoted the number of connections taken over from peers since the data path was loaded
@@ -64,7 +64,7 @@ public record ClusterStatus(
             Map.of(),
             Set.of());
 
-    /** Creates a status in which {@code withoutForwardSecrecy} is empty. */
+    /** Creates a status with an empty list for {@code withoutForwardSecrecy}. */
     public ClusterStatus(
             State state,
             Optional<NodeId> node,

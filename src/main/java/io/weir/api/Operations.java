@@ -34,8 +34,8 @@ public interface Operations extends AutoCloseable {
     Routes routes(String proxy);
 
     /**
-     * Returns the SNI routes of a proxy. The proxy's existence is checked by each later operation, not here. The
-     * default implementation throws RefusedException (UNSUPPORTED).
+     * Returns the SNI routes of a proxy. If the proxy does not exist, this call succeeds, but operations on the result
+     * fail. The default implementation throws RefusedException (UNSUPPORTED).
      */
     default SniRoutes sniRoutes(String proxy) {
         throw new RefusedException(

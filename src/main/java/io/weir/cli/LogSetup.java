@@ -48,7 +48,6 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 
-    /** Whether a Logback configuration file exists in one of the standard places. */
     private boolean hasFile() {
         return System.getProperty(ClassicConstants.CONFIG_FILE_PROPERTY) != null
                 || Stream.of(ClassicConstants.TEST_AUTOCONFIG_FILE, ClassicConstants.AUTOCONFIG_FILE)

@@ -17,7 +17,7 @@ public final class ConfigText {
 
     private ConfigText() {}
 
-    /** Formats a complete configuration file, including its secrets. */
+    /** Formats a configuration as a complete EDN file. Secret values are not masked. */
     public static String of(Desired desired) {
         return indented(ConfigTree.of(desired), 0) + "\n";
     }
@@ -57,8 +57,8 @@ public final class ConfigText {
     }
 
     /**
-     * Prints a value on one line. Stops early once the output is longer than {@code end}, because the caller then knows
-     * that the value does not fit.
+     * Prints a value on one line. Stops early once the length of the output exceeds {@code end}: the caller only needs
+     * to see that the value does not fit on the line.
      */
     private void flat(Object value, int end) {
         switch (value) {

@@ -88,7 +88,7 @@ public final class SharedText {
      * loaded), and last on disk.
      *
      * @param own this node's settings; the text may repeat a local setting, but not change it
-     * @param lists the only directory from which :allow and :deny files may be read, as the text is untrusted
+     * @param lists the only directory that may hold :allow and :deny files, because {@code text} is untrusted
      * @throws ConfigException if the text is invalid
      */
     public static ConfigFile read(
@@ -124,7 +124,7 @@ public final class SharedText {
                 .orElseGet(() -> PrefixFiles.read(file));
     }
 
-    /** Whether a file is in the directory {@code lists}. A configuration sent over the network may use no others. */
+    /** Whether a file is in the directory {@code lists}. A configuration from the network may read only such files. */
     public static boolean mayRead(String file, Optional<Path> lists) {
         return !file.contains("..")
                 && lists.filter(directory -> file.startsWith(directory + "/")).isPresent();

@@ -35,8 +35,8 @@ import java.util.stream.Stream;
  *
  * @param node the node that read the file; empty if unknown
  * @param readAt when the file was read, in milliseconds since 1970; 0 if unknown
- * @param data the prefixes in Base64. Each prefix is one byte with its length (IPv6: length + 33), followed by the
- *     significant bytes of its address
+ * @param data the prefixes in Base64. Each prefix starts with one byte for the prefix length, plus 33 for IPv6. The
+ *     significant bytes of the address follow
  */
 public record StoredList(Path file, String node, long readAt, long checksum, String data) {
 
@@ -121,7 +121,6 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
                 words.length > 4 ? words[4] : "");
     }
 
-    /** Removes the embedded prefix lists from a configuration text. */
     public static String strip(String text) {
         return LINE.matcher(text).replaceAll("");
     }

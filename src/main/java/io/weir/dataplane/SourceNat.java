@@ -74,9 +74,9 @@ final class SourceNat {
     }
 
     /**
-     * Records whether a listener translates between IPv4 and IPv6. After a restart, call this for each existing
-     * listener before {@link #startRouting}, which would otherwise clear the NAT source address of targets on this
-     * host.
+     * Records whether a listener translates between IPv4 and IPv6. If one does, targets on this host also need a NAT
+     * source address. After a restart, call this for each existing listener before {@link #startRouting}. Otherwise
+     * that method would clear the NAT source address of those targets.
      */
     synchronized void noteFamilies(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {
@@ -104,8 +104,8 @@ final class SourceNat {
     }
 
     /**
-     * Creates the index of source ports for flows replicated from peers. Such flows can arrive before this node has a
-     * full NAT listener, for example while it joins a cluster.
+     * Creates the index of NAT source ports early, for full NAT flows that peers replicate to this node. These flows
+     * can arrive before this node has a full NAT listener of its own, for example while it joins a cluster.
      */
     synchronized void createPortIndex() {
         try {
@@ -170,7 +170,7 @@ final class SourceNat {
         flows.end(stranded);
     }
 
-    /** Call this periodically, because the kernel sends no event when ip_local_port_range changes. */
+    /** Chooses the NAT source ports again. Call this periodically: ip_local_port_range can change without an event. */
     synchronized void reviewPorts() {
         if (hasPorts) {
             choosePorts();

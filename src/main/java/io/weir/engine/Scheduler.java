@@ -37,7 +37,10 @@ public final class Scheduler implements AutoCloseable {
 
     private final List<Job> jobs = new ArrayList<>();
 
-    /** Runs a task now, and {@code delay} after each run. Never interrupts it, as that closes file channels. */
+    /**
+     * Runs a task now, then repeatedly with a pause of {@code delay}. It is never interrupted, because an interrupt
+     * would close the file channels that it uses.
+     */
     public Scheduler every(String name, Duration delay, Runnable task) {
         return add(name, delay, RETRY_DELAY, task::run, false);
     }

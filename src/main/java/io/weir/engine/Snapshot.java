@@ -96,7 +96,7 @@ public record Snapshot(
             return allTargets().mapToInt(TargetStatus::weight).toArray();
         }
 
-        /** The targets of the default group, then those of the routes. */
+        /** The targets of the default group, followed by the targets of all source routes and SNI routes. */
         public Stream<TargetStatus> allTargets() {
             return groups().mapMulti(List::forEach);
         }
@@ -118,7 +118,6 @@ public record Snapshot(
                     .distinct();
         }
 
-        /** Returns each of the {@link #endpoints} together with the proxy's name. */
         public Stream<ProxyTarget> proxyTargets() {
             return endpoints().map(endpoint -> new ProxyTarget(proxy.name(), endpoint));
         }
@@ -152,11 +151,11 @@ public record Snapshot(
         LISTEN,
         /** Replies of targets arrive on the interface. */
         REPLY,
-        /** The operator attached the interface. */
+        /** The operator has explicitly attached the data path to the interface. */
         OPERATOR
     }
 
-    /** Whether the list has the same ProxyStatus instances as this snapshot, as it does if only counters changed. */
+    /** Whether {@code others} has the same ProxyStatus instances. Snapshots share them if only counters changed. */
     public boolean hasProxiesOf(List<ProxyStatus> others) {
         if (proxies.size() != others.size()) {
             return false;
@@ -169,7 +168,7 @@ public record Snapshot(
         return true;
     }
 
-    /** Returns the targets whose index is the same in both snapshots, so that counters read in between are theirs. */
+    /** Returns the targets that have the same index in both snapshots. Other indices may have been reused meanwhile. */
     public Map<Integer, Endpoint> targetsStillIn(Snapshot later) {
         Map<Integer, Endpoint> kept = HashMap.newHashMap(targets.size());
         targets.forEach(kept::put);

@@ -29,7 +29,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationThread.class);
 
-    /** The event queue's capacity (about 10 MB). It covers one second of 16,000 connections with four events each. */
+    /** The event queue's capacity (about 10 MB): enough for one second at 16,000 connections/s with 4 events each. */
     private static final int EVENTS = 65_536;
 
     private static final int FRAMES = 64;
@@ -73,7 +73,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         return status;
     }
 
-    /** Returns a counter that increases only while the initial sync of some peer's flows is pending or running. */
+    /** Returns the number of frames received from peers in the initial sync of flows. It stops growing afterwards. */
     public long progress() {
         return progress;
     }
@@ -152,7 +152,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         return incomplete;
     }
 
-    /** Counts this node's flows that the peer's older Weir version cannot store. Empty during the initial sync. */
+    /** Counts the local flows that a peer cannot store because its version is too old. Empty during initial sync. */
     public CompletableFuture<Optional<Long>> unheld(NodeId peer) {
         CompletableFuture<Optional<Long>> answer = new CompletableFuture<>();
         enqueue(_ -> answer.complete(exchange.unheld(peer)));

@@ -6,14 +6,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The VIPs and source prefixes that a node announces by BGP, and its BGP sessions. Source prefixes cover the source NAT
- * addresses. They are stored with the list of VIPs (see {@link AnnotatedList}).
+ * The VIPs and source prefixes that a node announces by BGP, and its BGP sessions. A source prefix covers source NAT
+ * addresses. The source prefixes are not a record component; {@code vips} carries them (see {@link AnnotatedList}).
  *
  * @param trouble the error, if the sessions cannot be queried or the VIPs cannot be passed to BIRD
  */
 public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String> trouble) {
 
-    /** The status of a node that does not use BGP. */
     public static final BgpStatus NONE = new BgpStatus(List.of(), List.of(), Optional.empty());
 
     public BgpStatus withSources(List<Source> sources) {
@@ -51,7 +50,8 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
     }
 
     /**
-     * A prefix for replies to source NAT addresses: a network that all nodes announce, or this node's host route in it.
+     * A BGP prefix that attracts the replies sent to source NAT addresses. It is either a network that all nodes
+     * announce, or a host route that only this node announces.
      *
      * @param withheld the reason why the prefix is not announced; empty if it is announced
      */
@@ -61,7 +61,7 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
             return withheld.isEmpty();
         }
 
-        /** Returns the message for a prefix that no router has learned. */
+        /** Returns the error message to show if this prefix has not been announced to any router. */
         public String notExported() {
             return "BIRD does not announce the source prefix " + prefix
                     + ": its file must export it to the targets' router, as 'weir setup --bgp' writes it";
@@ -86,7 +86,7 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
             return exported.contains(text(prefix));
         }
 
-        /** Formats a route. A host route has no prefix length. */
+        /** Formats a route's prefix. For a host route (/32 or /128), returns only the address. */
         public static String text(Cidr prefix) {
             return prefix.equals(Cidr.of(prefix.address())) ? prefix.address().toString() : prefix.toString();
         }
@@ -97,7 +97,7 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
         return sessions.stream().anyMatch(session -> session.exports(Cidr.of(vip.address())));
     }
 
-    /** Whether the source prefix was announced to at least one router. */
+    /** Whether the prefix of the source NAT addresses was announced to at least one router. */
     public boolean isExported(Source source) {
         return sessions.stream().anyMatch(session -> session.exports(source.prefix()));
     }

@@ -8,7 +8,7 @@ import java.util.HexFormat;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
-/** Standard hash functions. Text is hashed as UTF-8. */
+/** Standard hash functions. Strings are encoded as UTF-8 before hashing. */
 public final class Hashes {
 
     private Hashes() {}

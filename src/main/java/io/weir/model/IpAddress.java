@@ -57,13 +57,12 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
             throw new IllegalArgumentException("'" + text + "' is no IP address", notLiteral);
         }
         if (colons && address.family == Family.V4) {
-            // The JDK converts ::ffff:a.b.c.d to IPv4, but on the wire it is an IPv6 address, so refuse it.
+            // Refuse ::ffff:a.b.c.d as ambiguous: the JDK treats it as IPv4, but on the wire it is an IPv6 address.
             throw new AdvisingException("'" + text + "' is an IPv4-mapped address: write '" + address + "'");
         }
         return address;
     }
 
-    /** Like {@link #parse}, but returns empty if the text is not an address. */
     public static Optional<IpAddress> tryParse(String text) {
         try {
             return Optional.of(parse(text));
@@ -102,7 +101,6 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         return high == 0 && low == 0;
     }
 
-    /** Whether the address is in 224.0.0.0/4 or ff00::/8. */
     public boolean isMulticast() {
         return family == Family.V4 ? (low >>> 28) == 0xe : (high >>> 56) == 0xff;
     }
@@ -125,7 +123,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         }
     }
 
-    /** Written by hand for map lookups: the generated method is ten times slower until the JIT optimizes it. */
+    /** Overridden to speed up map lookups. The record's generated method is ten times slower until JIT-compiled. */
     @Override
     public boolean equals(Object other) {
         return this == other

@@ -18,7 +18,7 @@ public final class MappedList<S, T> extends AbstractList<T> {
         this.view = view;
     }
 
-    /** Returns a mapped view of {@code sources}, which must be immutable. */
+    /** Returns a list that applies {@code view} to each element on access. {@code sources} must be immutable. */
     public static <S, T> List<T> of(List<S> sources, Function<S, T> view) {
         return new MappedList<>(sources, view);
     }

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The rules for {@link Settings#sourceNetworks}. */
+/** Validates {@link Settings#sourceNetworks}, the prefixes that nodes announce by BGP for source NAT addresses. */
 public final class SourceNetworks {
 
-    /** The shortest allowed prefix. A shorter one is probably a typo, and would attract other hosts' traffic by BGP. */
+    /** The minimum prefix length. A shorter prefix is probably a typo, and BGP would attract other hosts' traffic. */
     private static final int SHORTEST_V4 = 16;
 
     private static final int SHORTEST_V6 = 48;
@@ -17,8 +17,8 @@ public final class SourceNetworks {
     private SourceNetworks() {}
 
     /**
-     * Returns a warning if connections that use this source NAT address can break in a BGP cluster. They are safe only
-     * if exactly one node uses the address, and routers send the replies to another node when that node fails.
+     * Returns a warning if connections that use this source NAT address can break in a BGP cluster. To be safe, the
+     * address must belong to exactly one node, and routers must send its traffic to another node if that node fails.
      */
     public static Optional<String> risk(IpAddress address, Proxy proxy, Settings settings) {
         if (proxy.sourceAddresses(settings).stream().noneMatch(listed -> listed.family() == address.family())) {

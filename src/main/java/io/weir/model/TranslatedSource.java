@@ -4,6 +4,6 @@ package io.weir.model;
 /**
  * The source address and port of a connection after source NAT.
  *
- * @param staysWithHost whether the address is fixed to this host. If so, the connection cannot fail over to a peer
+ * @param staysWithHost whether the address cannot move to another host. If so, the connection cannot fail over
  */
 public record TranslatedSource(Flow.Peer peer, boolean staysWithHost) {}

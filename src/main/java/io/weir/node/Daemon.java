@@ -45,7 +45,7 @@ public final class Daemon implements Configurations, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
 
-    /** The engine counts as hung if its one-second loop stalls this long. Busy CPUs can delay its BPF map updates. */
+    /** An engine loop that stalls this long counts as hung. This is long because busy CPUs delay BPF map updates. */
     private static final long ENGINE_STALL_MS = 20_000;
 
     private final Node node;
@@ -61,7 +61,7 @@ public final class Daemon implements Configurations, AutoCloseable {
     /** Empty until startup is complete, because creating the notifier tells systemd that the node is ready. */
     private volatile Optional<SystemdNotifier> systemd = Optional.empty();
 
-    /** @throws IllegalStateException if a port is in use; the node is then stopped and its changes are undone */
+    /** @throws IllegalStateException if a port is in use; the node is then stopped and its setup is undone */
     public Daemon(Node node, RunRequest request) {
         Settings settings = request.desired().settings();
         this.node = node;
@@ -119,7 +119,7 @@ public final class Daemon implements Configurations, AutoCloseable {
                 () -> node.engine.now() - node.engine.lastTurn() < ENGINE_STALL_MS);
     }
 
-    /** Saves the allow and deny lists for the next start. With {@code :revisions true}, they are already stored. */
+    /** Saves the allow and deny lists for the next start. Skipped with {@code :revisions true}, which stores them. */
     private void saveClientLists() {
         configuration()
                 .filter(desired -> source.isPresent() && !desired.settings().revisions())
@@ -154,7 +154,7 @@ public final class Daemon implements Configurations, AutoCloseable {
         requests.request("the file has changed");
     }
 
-    /** Requests a reload if the file was edited during startup. Changes inside allow or deny lists are ignored. */
+    /** Requests a reload if the configuration file was edited during startup. Ignores allow and deny list contents. */
     private void reloadIfChanged(ConfigSource from) {
         try {
             if (reload.preview(from.read()).stream()

@@ -24,7 +24,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     private static final double STEP = 0.25;
     private static final double POWER = 2;
 
-    /** Limits each weight factor to between 1/4 and 4 times the mean, so that no target is flooded or starved. */
+    /** Keeps each weight factor between 1/4 and 4 times the mean factor, so that no target is flooded or starved. */
     private static final double FURTHEST = Math.log(4);
 
     /** Changes below two percent are skipped, because each change rebuilds the Maglev table. */
@@ -48,7 +48,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
                 .mapToDouble(load -> weighted ? load.weight() : 1)
                 .average()
                 .orElse(1);
-        // Count about one extra connection per target. That avoids log(0), and damps the effect of small counts.
+        // Add about one connection to each target's count. This avoids log(0), and damps the effect of small counts.
         loads.forEach((endpoint, load) -> logarithms.put(
                 endpoint, Math.log(load.connections() / (weighted ? load.weight() : 1) + 1 / meanWeight)));
         double mean = mean(logarithms);
@@ -65,7 +65,7 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
         return hasChanged ? new LeastConnections(next) : this;
     }
 
-    /** Returns the factor by which to multiply the target's configured {@code weight}. */
+    /** Returns the factor that this algorithm applies to the target's configured {@code weight}. */
     public double factor(Endpoint target, double weight, boolean weighted) {
         return weighted ? level(target) : level(target) / weight;
     }

@@ -12,8 +12,8 @@ public interface NameResolver {
     CompletableFuture<Answer> resolve(String host);
 
     /**
-     * Returns a value that changes whenever the hosts file changes. The caller polls it to resolve names again before
-     * their next refresh. Never blocks for long.
+     * Returns a value that changes whenever /etc/hosts changes. The caller polls this value, and after a change
+     * resolves its names without waiting for their refresh interval. Never blocks for long.
      */
     default Object localVersion() {
         return "";

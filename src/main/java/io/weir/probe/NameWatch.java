@@ -36,13 +36,13 @@ public final class NameWatch implements AutoCloseable {
         /** Called when a lookup has found addresses, even if they have not changed. */
         void resolved(NameStatus status);
 
-        /** Called when a lookup has failed. The status contains the old addresses, which stay in use. */
+        /** Called when a lookup has failed. The status has the name's previous addresses, which stay in use. */
         void failed(NameStatus status);
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(NameWatch.class);
 
-    /** Each refresh is shifted by up to 5 % of the interval, so two refreshes are 90 to 110 % of the interval apart. */
+    /** Each DNS refresh is up to 5 % of the interval early or late, so the gap between two varies by up to 10 %. */
     private static final double JITTER = 0.05;
 
     private final Sink sink;
@@ -109,7 +109,7 @@ public final class NameWatch implements AutoCloseable {
         });
     }
 
-    /** Estimates a host name's heap use. An address no longer in use counts 1/4, as it has no checks or metrics. */
+    /** Estimates a host name's heap use. A former address counts a quarter, as it has no health checks or metrics. */
     private long need(NameStatus name) {
         return room.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }
@@ -150,7 +150,7 @@ public final class NameWatch implements AutoCloseable {
         });
     }
 
-    /** The last addresses of a name that was passed to {@link #keep}; empty for other names. */
+    /** The last known addresses of a host name that was passed to {@link #keep}; empty for any other name. */
     public List<IpAddress> kept(String host) {
         return runner.locked(() -> kept.getOrDefault(host, List.of()));
     }
@@ -309,7 +309,7 @@ public final class NameWatch implements AutoCloseable {
         };
     }
 
-    /** Writes the cache file in the background. A single writer runs, and repeats if more changes arrive. */
+    /** Writes the cache file on a background thread. If that thread is already running, it writes the file again. */
     private void save() {
         if (file.isEmpty()) {
             return;

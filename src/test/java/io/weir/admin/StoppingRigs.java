@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Closes test nodes ({@link Rig}) in the background while the next tests run. The admin API waits half a second for
- * idle connections when it stops, and both the CLI and a browser leave such connections open.
+ * Closes test nodes ({@link Rig}) in the background while the next tests run, because closing is slow. When the admin
+ * API stops, it waits half a second for idle connections, and both the CLI and a browser leave some open.
  */
 public final class StoppingRigs implements AutoCloseable {
 

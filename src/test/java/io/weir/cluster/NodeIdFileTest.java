@@ -27,7 +27,7 @@ class NodeIdFileTest {
     }
 
     @Test
-    void a_file_with_an_invalid_id_is_refused_and_left_unchanged() throws IOException {
+    void a_node_id_file_with_invalid_content_is_refused_and_left_unchanged() throws IOException {
         Path file = Files.writeString(folder.resolve("node-id"), "not a name\n");
         assertThatThrownBy(() -> NodeIdFile.of(file))
                 .isInstanceOf(IllegalStateException.class)
@@ -36,7 +36,7 @@ class NodeIdFileTest {
     }
 
     @Test
-    void an_unwritable_path_gives_an_error_with_advice() throws IOException {
+    void the_error_for_an_unwritable_node_id_file_suggests_setting_node_id() throws IOException {
         Path file = Files.writeString(folder.resolve("file"), "").resolve("node-id");
         assertThatThrownBy(() -> NodeIdFile.of(file)).hasMessageContainingAll(file.toString(), "write a :node-id");
     }

@@ -51,7 +51,7 @@ class TcFiltersTest {
     }
 
     @Test
-    void filters_are_attached_replaced_and_detached_in_every_mode() throws Exception {
+    void tc_filters_can_be_attached_replaced_and_detached_in_tc_and_native_xdp_mode() throws Exception {
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             for (XdpMode mode : new XdpMode[] {XdpMode.TC, XdpMode.TC, XdpMode.NATIVE, XdpMode.TC}) {
@@ -97,7 +97,7 @@ class TcFiltersTest {
     }
 
     @Test
-    void detach_keeps_a_clsact_that_existed_before() throws Exception {
+    void detaching_keeps_a_clsact_qdisc_that_weir_did_not_create() throws Exception {
         namespaces.in("lb", "tc qdisc add dev front clsact");
         inside(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();

@@ -16,7 +16,7 @@ public final class StatisticsExample {
     private StatisticsExample() {}
 
     /**
-     * Waits for the event of the next connection.
+     * Opens a connection, and waits for the event that reports it.
      *
      * @param client opens a connection
      */

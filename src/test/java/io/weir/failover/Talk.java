@@ -16,7 +16,7 @@ final class Talk {
     /** The interval between two requests of a busy connection. */
     private static final long BEAT = TimeUnit.MILLISECONDS.toNanos(Wire.BEAT_MILLIS);
 
-    /** The time after which an answer counts as late. By then, TCP has retransmitted the request more than once. */
+    /** An answer that takes longer than this is overdue. This is long enough for several TCP retransmissions. */
     private static final long BEHIND = TimeUnit.SECONDS.toNanos(4);
 
     /** What a connection does. */

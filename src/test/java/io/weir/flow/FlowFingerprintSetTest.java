@@ -19,7 +19,7 @@ class FlowFingerprintSetTest {
     private static final long SECRET = 4711;
 
     @Test
-    void deduplication_keeps_the_last_update_of_each_flow_even_if_its_target_changed() {
+    void deduplicating_flow_updates_keeps_the_last_one_per_flow_even_if_the_target_changed() {
         Seed.times(50, random -> {
             long[] fingerprints = new long[random.nextInt(300)];
             Map<Integer, Integer> last = new HashMap<>();

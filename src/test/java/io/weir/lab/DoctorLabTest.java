@@ -31,7 +31,7 @@ class DoctorLabTest {
             lab.link(lb, "eth1", lab.host("client"), "eth0");
             lb.address("eth0", "10.0.0.251/24");
             web.address("eth0", "10.0.0.1/24");
-            web.address("eth0", "10.0.0.80/32"); // web stands in for the VRRP master, which would have the VIP
+            web.address("eth0", "10.0.0.80/32"); // the host "web" also plays the VRRP master, so it has the VIP
             lab.closes(Backend.start(web, "web", 80));
             lb.run("chmod 600 " + lab.write("keyring", KEY));
             Weir weir = new Weir(lb, "lb");
@@ -42,7 +42,8 @@ class DoctorLabTest {
                     () -> VipWatch.lastKnown(RuntimeFile.ROLES.of(weir.pins())).get("clients")
                             instanceof VipRole.Backup);
 
-            // To simulate a peer, use the node's own address as a seed (a peer that is contacted to join).
+            // A seed is a peer that a node contacts to join the cluster. This seed is the running node itself, which
+            // stands in for a peer.
             String seeds = "\"10.0.0.251:7946\"";
             String file = lab.write("asked.edn", configuration(lab, weir, "10.0.0.80", seeds))
                     .toString();
@@ -120,8 +121,8 @@ class DoctorLabTest {
     }
 
     /**
-     * Starts keepalived as backup. It would become master only after three missed adverts, which takes longer than the
-     * test.
+     * Starts keepalived as VRRP backup. It stays backup for the whole test: it would become master only after three
+     * missed adverts, and the advert interval is 200 s.
      */
     private static void startBackup(Host host) {
         Lab lab = host.lab();

@@ -57,14 +57,15 @@ class FaultTest {
         site.switchTo(mode, () -> weir.reconfigure(weir.text(site.desired(SETTINGS.withXdpMode(mode), 100))));
     }
 
-    /** Weir counts these frames with a tracepoint, the only way in which the kernel reports a failed XDP redirect. */
+    /** The kernel reports a failed XDP redirect only through a tracepoint, which Weir uses to count the lost frames. */
     @Test
     @Order(1)
     void frames_refused_by_a_NIC_are_counted_and_forwarding_falls_back_to_tc() throws Exception {
         try (Conversation conversation = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
             String server = conversation.ask();
             assertThat(weir.verdict("redirect_lost")).isZero();
-            // without GRO, the far end of a veth has no queue for redirected frames
+            // Make XDP redirects to the server fail. Without GRO, the server's end of the veth pair has no queue for
+            // redirected frames.
             site.serverHost(1).run("ethtool -K eth0 gro off");
             for (int question = 0; question < 100; question++) {
                 assertThat(conversation.ask()).isEqualTo(server);

@@ -37,7 +37,7 @@ final class Office implements AutoCloseable {
             return address.contains(":") ? v6 : v4;
         }
 
-        /** Exchanges the two addresses, so that {@link #like} returns the one of the other family. */
+        /** Swaps the IPv4 and IPv6 addresses, so that {@link #like} returns an IPv6 address for IPv4 and vice versa. */
         At swapped() {
             return new At(v6, v4);
         }
@@ -89,7 +89,8 @@ final class Office implements AutoCloseable {
         behind(router, new At("10.80.1.1", "fd80:1::1"), far, FAR);
         behind(balancer, CONTAINERS_GATEWAY, container, CONTAINER);
         balancer.sysctl("net.ipv4.ip_forward=0", "net.ipv4.conf.all.rp_filter=1");
-        // Mark the addresses as deprecated, so that the host does not use them as the source of its own connections.
+        // Mark the IPv6 addresses as deprecated (preferred_lft 0), so that the host does not use them as the source of
+        // its own connections.
         for (At more : List.of(VIP, SPARE)) {
             balancer.ip(
                     "addr add " + more.v4() + "/32 dev eth0",
@@ -143,7 +144,10 @@ final class Office implements AutoCloseable {
         return mode == XdpMode.TC ? link : link.withoutOffloads();
     }
 
-    /** The EDN of one proxy for each VIP. In {@code keys}, {@code TARGET} is replaced with the target's address. */
+    /**
+     * Returns the EDN configuration of one proxy per VIP. {@code keys} is extra EDN for each proxy, in which the word
+     * {@code TARGET} is replaced with the target's address.
+     */
     static String proxies(int port, At target, int targetPort, String keys) {
         return VIP.both().stream()
                 .map(vip -> """
@@ -154,7 +158,7 @@ final class Office implements AutoCloseable {
                 .collect(Collectors.joining());
     }
 
-    /** The EDN of one proxy for each of these VIPs, with the targets that the function returns for that VIP. */
+    /** Returns the EDN configuration of one proxy per VIP. The function {@code targets} maps a VIP to its targets. */
     static String proxies(At vips, int port, Function<String, List<Endpoint>> targets, String keys) {
         return vips.both().stream()
                 .map(vip -> """

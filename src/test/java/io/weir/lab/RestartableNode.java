@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A node that several tests reload, kill and start again. Its only DNS server is on its host's loopback address.
- * All its configurations must have {@link #settings}, because a reload cannot change those.
+ * A node that several tests reload, kill and start again. It resolves host names through a DNS server on 127.0.0.1.
+ * Every configuration passed to it must include the text from {@link #settings}, because a reload cannot change those
+ * settings.
  */
 final class RestartableNode {
 

@@ -16,9 +16,9 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs several nested test classes on one node, which has separate interfaces for clients and servers ("two-arm"). The
- * first two classes need offloads on the links, and the later classes turn offloads off. Each class uses its own client
- * ports.
+ * Runs several nested test classes on one shared node. The node has separate interfaces for clients and servers (a
+ * "two-arm" setup). The first two classes need offloads enabled on the veth interfaces, and the later classes disable
+ * them. Each class uses its own client ports.
  */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)

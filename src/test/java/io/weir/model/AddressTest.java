@@ -117,7 +117,7 @@ final class AddressTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.1:80", "[2001:db8::1]:65535", "[fe80::1%eth0]:1"})
-    void endpoints_survive_parsing_and_formatting(String text) {
+    void parsing_and_then_formatting_an_endpoint_gives_the_original_text(String text) {
         assertThat(Endpoint.parse(text)).hasToString(text);
     }
 

@@ -306,7 +306,8 @@ final class BindingRows {
         byte[] header = ProxyProtocolRows.Headed.v2(story).header();
         caller.opens();
         Step hello = story.client(caller.hello()).reading(Outcome.ROUTED);
-        // The target's stream starts earlier than the client's, by the length of the header.
+        // The target receives the PROXY header before the client's bytes. So the initial sequence number that the
+        // target sees is lower than the client's, by the length of the header.
         Caller shifted = new Caller(story).saying(ClientHello.join(header, caller.stream), TARGET);
         shifted.isn -= header.length;
         shifted.cookie = caller.cookie;

@@ -28,7 +28,7 @@ final class DirectReturnRows {
 
     private DirectReturnRows() {}
 
-    /** Sends the packets of a test case in one variant of direct server return. */
+    /** Sends a test case's packets with direct server return. {@code way} selects MAC rewriting or a tunnel. */
     record Direct(Story story, DirectWay way) {
 
         static Direct of(Story story, DirectWay way) {
@@ -146,8 +146,8 @@ final class DirectReturnRows {
                         }),
                 row(way, "unverified connections get half of the table, and leave the rest to other modes", direct -> {
                             Story story = direct.story();
-                            // The high watermark is 3/4 of the flow table's capacity, so this simulates a table for
-                            // four flows.
+                            // Simulate a flow table with room for four flows. Its high watermark would be 3/4 of that
+                            // capacity.
                             story.node(setup -> setup.withHighWatermark(3));
                             direct.connects(CLIENT, TARGET);
                             direct.connects(OTHER_CLIENT, TARGET);

@@ -139,8 +139,8 @@ final class EndpointRows {
         return List.of(
                 Row.of("with direct return, a frame from another server of the VIP is not balanced again", story -> {
                             servesWithPeer(story);
-                            // Forward one SYN first to cache the target's next hop. Without that, later SYNs would not
-                            // take the fast path.
+                            // Later SYNs take the fast path only if the target's next hop is cached. Forward one SYN
+                            // first to fill that cache.
                             expectSynForwarded(story, OTHER_CLIENT);
                             Packet reply = story.tcp(VIP, CLIENT, ACK);
                             for (Packet packet : List.of(

@@ -57,10 +57,10 @@ final class Hellos {
     }
 
     /**
-     * The side effects of one packet in SNI routing.
+     * The side effects that one packet has on the SNI routing code.
      *
      * @param counted the ClientHello counters that the packet incremented
-     * @param fed the frames that the data path generated on behalf of the client
+     * @param fed the frames that the data path generated and injected as if the client had sent them
      */
     record Effects(List<Outcome> counted, List<byte[]> fed) {
         static final Effects NONE = new Effects(List.of(), List.of());
@@ -93,7 +93,7 @@ final class Hellos {
         return tap.take();
     }
 
-    /** Returns one entry for each ClientHello that the default proxy has counted since the last call. */
+    /** Returns the outcome of each ClientHello that was counted for {@link Setup#PROXY} since the last call. */
     List<Outcome> counted() {
         List<Outcome> counted = new ArrayList<>();
         BpfMap map = objects.map(MapShape.HELLO_COUNTS);
@@ -128,8 +128,9 @@ final class Hellos {
     }
 
     /**
-     * Makes the data path believe that it is in the middle of the given SYN cookie period. The data path computes the
-     * period from the jiffies counter and the configured HZ, so this method changes HZ.
+     * Makes the data path believe that it is in the middle of the given time period of SYN cookies. The data path
+     * computes the period from the jiffies counter and the configured HZ. A test cannot set the jiffies counter, so
+     * this method changes HZ instead.
      */
     void enterPeriod(int period) {
         BpfMap map = objects.map(MapShape.SETTINGS);
@@ -140,7 +141,10 @@ final class Hellos {
         }
     }
 
-    /** Sets {@code :hello-timeout-ms} and {@code :when-no-name} of all listeners, until the node's setup changes. */
+    /**
+     * Sets {@code :hello-timeout-ms} and {@code :when-no-name} of all listeners directly in the BPF map. The next
+     * change of the node's {@link Setup} overwrites these values.
+     */
     void configure(int timeoutMs, boolean rejects) {
         change(MapShape.SERVICES, service -> {
             ServiceAbi.Service.HELLO_TIMEOUT_MS.set(service, timeoutMs);
@@ -150,9 +154,9 @@ final class Hellos {
     }
 
     /**
-     * Simulates that days have passed since a target last declined SACK. With the tests' high {@link Setup#HZ}, the
-     * number of jiffies in a day overflows 32 bits. The data path truncates that number to 32 bits, so this method does
-     * the same.
+     * Moves the time at which a target last declined SACK this many days into the past. The tests use such a high
+     * {@link Setup#HZ} that the jiffies of one day overflow 32 bits. This method truncates the length of a day to 32
+     * bits, as the data path does.
      */
     void ageSackByDays(double days) {
         Field seen = HelloLayouts.TARGET_OPTIONS.field("sack_seen");
@@ -195,7 +199,10 @@ final class Hellos {
         new TestRun(frame, new byte[0], DataPath.LONGEST_MADE, 1, 0).on(objects.program(BpfObjects.TICK));
     }
 
-    /** Removes all pending connections as if they were evicted. Also forgets the TCP options learned from targets. */
+    /**
+     * Removes all connections that SNI routing is still setting up, as if they were evicted. Also forgets the TCP
+     * options that the data path has learned from targets.
+     */
     void clear() {
         rewrite(hello -> HelloLayouts.HELLO.field("stage").set(hello, 0));
         BpfMap sets = objects.map(MapShape.HELLO_SETS);

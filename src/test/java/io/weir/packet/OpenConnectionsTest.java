@@ -58,7 +58,7 @@ class OpenConnectionsTest extends SurroundedTest {
     }
 
     @Test
-    void a_reset_connection_is_not_open_unless_more_traffic_follows() {
+    void a_connection_stops_counting_as_open_after_an_RST_and_counts_again_if_traffic_continues() {
         run(Family.V4, story -> {
             story.handshake();
             story.asks(story.tcp(CLIENT, VIP, RST));
@@ -106,8 +106,8 @@ class OpenConnectionsTest extends SurroundedTest {
     }
 
     /**
-     * A target's counters have room for the traffic of only two proxies. The test uses three proxies, so that it also
-     * covers the hash map that counts the traffic of any further proxy.
+     * The counter struct of a target has room for the traffic of two proxies. The traffic of further proxies is counted
+     * in a separate hash map. The test uses three proxies to cover both places.
      */
     @ParameterizedTest
     @EnumSource(names = {"XDP", "INGRESS"})
@@ -142,8 +142,8 @@ class OpenConnectionsTest extends SurroundedTest {
     }
 
     /**
-     * A target's counters have room for only two proxies. The test uses three proxies, so that it also covers the hash
-     * map that holds the counts of any further proxy.
+     * The counter struct of a target has room for the counts of two proxies. The counts of further proxies are kept in
+     * a separate hash map. The test uses three proxies to cover both places.
      */
     @ParameterizedTest
     @EnumSource(names = {"XDP", "INGRESS"})

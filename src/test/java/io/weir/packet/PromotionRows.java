@@ -24,8 +24,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Test cases in which this node receives its first packet of a flow that a peer has replicated to it. New flows are
- * configured to go to OTHER_TARGET. If the node ignored the replica, the packet would go there and the test would fail.
+ * Test cases in which a peer has replicated a flow to this node, and this node then receives a packet of that flow for
+ * the first time. The configuration sends new flows to OTHER_TARGET. So if the node ignored the replica, the packet
+ * would go to OTHER_TARGET and the test would fail.
  */
 final class PromotionRows {
 

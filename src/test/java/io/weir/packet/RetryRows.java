@@ -122,7 +122,7 @@ final class RetryRows {
                 .with(new Tcp(CLIENT.port(), VIP.port(), SYN, Story.CLIENT_ISN, 0, OPTIONS, new byte[0]));
     }
 
-    /** Sends a SYN to TARGET, then adds OTHER_TARGET to the group. */
+    /** Makes the data path forward a SYN to TARGET. Then adds OTHER_TARGET to the group, so that a retry can use it. */
     private static void begins(Story story, int retries) {
         begins(story, Pooling.NONE.withRetries(retries));
     }

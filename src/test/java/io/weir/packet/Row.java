@@ -11,7 +11,8 @@ import java.util.function.Consumer;
  *
  * @param sentence the behavior that the case proves
  * @param families the address families for which the case runs
- * @param hooks the BPF hooks at which the case runs; for {@link Hook#EGRESS}, client packets arrive at ingress
+ * @param hooks the BPF hooks at which the case runs. With {@link Hook#EGRESS}, the client's packets still go through TC
+ *     ingress
  * @param reasons the exact set of reason codes that the data path must count at the hook under test
  * @param room the capacity of the flow tables
  * @param story the packets and their expected results

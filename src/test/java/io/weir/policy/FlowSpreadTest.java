@@ -21,7 +21,7 @@ class FlowSpreadTest {
     private static final IpAddress VIP = IpAddress.parse("10.1.2.3");
     private static final IpAddress VIP_V6 = v6(new Random(3));
 
-    /** The z-score for a false alarm rate of 0.1 %. Seeds are fixed, so a row that passes once always passes. */
+    /** The z-score for a significance level of 0.1 %. The random seeds are fixed, so the test cannot be flaky. */
     private static final double SIGNIFICANCE_Z = 3.0902;
 
     static Stream<Arguments> rows() {

@@ -46,7 +46,7 @@ class CheckShareSimulationTest {
             assertThat(cluster.nodes()).noneMatch(node -> node.engine().serves(target));
 
             cluster.plan().fail(target, false);
-            // The extra 11 s let the target's circuit breaker close and its slow start finish.
+            // Wait 11 s longer, until the target's circuit breaker has closed and slow start has finished.
             cluster.world().run(DETECTED_MS + 11_000);
             assertThat(cluster.nodes()).allMatch(node -> node.isHealthy(target));
         });

@@ -92,7 +92,7 @@ final class FactPlan {
         return new Desired(List.of(proxy), CheckedSettings.of(CHECK));
     }
 
-    /** Registers a node's new process. Returns the previous process, so that the new one can restore its state. */
+    /** Registers a node's new process after a restart. Returns the old process, whose saved state the new one loads. */
     Optional<FactNode> succeed(NodeId node, FactNode process) {
         return Optional.ofNullable(processes.put(node, process));
     }
@@ -137,7 +137,7 @@ final class FactPlan {
         return desired(node) == ALL ? new TreeSet<>(TARGETS) : new TreeSet<>(TARGETS.subList(0, 2));
     }
 
-    /** Records the connection counts of a dead node, until another node takes its connections over. */
+    /** Records a dead node's connection count per target. The counts are kept until another node takes over. */
     void orphan(NodeId dead, Map<ProxyTarget, Long> connections) {
         orphans.put(dead, connections);
     }
@@ -147,10 +147,7 @@ final class FactPlan {
         return Optional.ofNullable(orphans.remove(dead)).orElse(Map.of());
     }
 
-    /**
-     * Counts the connections to a target that belonged to nodes that have died, and that no other node has taken over
-     * yet.
-     */
+    /** Counts a target's orphaned connections: their node has died, and no other node has taken them over yet. */
     long orphans(ProxyTarget target) {
         return orphans.values().stream()
                 .mapToLong(connections -> connections.getOrDefault(target, 0L))

@@ -111,7 +111,7 @@ class AccessLogWriterTest {
     }
 
     @Test
-    void reopen_starts_a_new_file_after_the_old_one_was_moved() throws IOException, InterruptedException {
+    void reopening_the_log_creates_a_new_file_if_the_old_one_was_moved() throws IOException, InterruptedException {
         Path path = directory.resolve("access.log");
         AccessLogWriter writer = writer(path);
         tell(1);

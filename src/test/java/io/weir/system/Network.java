@@ -149,7 +149,7 @@ final class Network {
         (ofServers ? servers : List.of(router, neighbour)).forEach(host -> host.run("ip neighbour flush all"));
     }
 
-    /** The router's NAT and firewall for the clients of one service. */
+    /** Configures NAT and a firewall on the router for the clients of one service, if its features require them. */
     private void filter(Service service) {
         String ports = service.firstPort() + "-" + (service.firstPort() + 9);
         List<String> rules = new ArrayList<>();
@@ -245,7 +245,8 @@ final class Network {
     }
 
     /**
-     * Runs work while the link to the clients is slow, so that handshakes overlap as they do on a long-distance link.
+     * Runs {@code work} while the link to the clients is rate-limited. The added delay makes concurrent handshakes
+     * overlap, as they do on a long-distance link.
      */
     void withSlowLink(Runnable work) {
         router.run("tc qdisc add dev outside root tbf rate 200kbit burst 1600 limit 1000000");

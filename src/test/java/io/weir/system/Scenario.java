@@ -36,7 +36,7 @@ record Scenario(
             Set<Feature> own = EnumSet.copyOf(features);
             choose(own, Kind.MODE, 1, random);
             choose(own, Kind.FAMILY, 1, random);
-            // Give some services only a few options, because one option can hide a bug in another.
+            // The share of options varies. Some services should get few, because one option can hide another's bug.
             sprinkle(own, Kind.OPTION, random.nextDouble(0.1, 0.45), random);
             sprinkle(own, Kind.TRAFFIC, 0.6, random);
             services.add(new Service(number, own));
@@ -56,13 +56,15 @@ record Scenario(
     }
 
     /**
-     * Adds random options that the last release does not support. They are chosen last and pull in no other feature, so
-     * omitting them leaves the rest of the scenario unchanged.
+     * Adds random options that the last Weir release does not support. These options are chosen after all other
+     * features, and never cause another feature to be added. So a test of the last release can omit them without
+     * changing the rest of the scenario.
      */
     private static Service withNewerOptions(Service service, Random random, long seed) {
         Set<Feature> own = EnumSet.copyOf(service.features());
         for (Feature option : Kind.NEWER_OPTION.features()) {
-            // An option at the end of the enum has its own generator, so that adding one changes no other choice.
+            // Each option after SOURCE_NETWORKS in the enum has its own random generator. So appending an option to the
+            // enum does not change the other choices that a seed produces.
             Random generator = option.compareTo(Feature.SOURCE_NETWORKS) > 0
                     ? Seed.random(Objects.hash(seed, service.number(), option.name()))
                     : random;
@@ -74,9 +76,10 @@ record Scenario(
     }
 
     /**
-     * Inserts "accidents" between the events. An accident is a fault in a file or in a revision (a version of the
-     * cluster's shared configuration). Accidents use a separate random generator and add no other feature, so the rest
-     * of the scenario stays the same. Scenarios that use revisions are rare, so each of them gets more accidents.
+     * Inserts random "accidents" between the events. An accident is a fault in a file or in a revision (a version of
+     * the cluster's shared configuration). Few scenarios use revisions, so those that do get more accidents. Adding
+     * accidents does not change the rest of the scenario, because they have their own random generator and never cause
+     * another feature to be added.
      */
     private Scenario withAccidents() {
         Random random = Seed.random(~seed);
@@ -143,7 +146,10 @@ record Scenario(
         return all;
     }
 
-    /** Adds a feature and those that it needs, unless they conflict with the present ones. */
+    /**
+     * Adds a feature and its prerequisites to {@code features}, unless that would cause a conflict. Returns whether the
+     * set has changed.
+     */
     private static boolean add(Set<Feature> features, Feature feature) {
         Set<Feature> more = EnumSet.of(feature);
         more.addAll(feature.needs());

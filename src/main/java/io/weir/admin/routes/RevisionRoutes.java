@@ -17,15 +17,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Routes for revisions and for configuration differences between nodes. */
+/** The admin API's HTTP routes for configuration revisions, and for configuration differences between nodes. */
 public record RevisionRoutes(ManagedNode node) {
 
     private static final String DRY_RUN = "dry-run";
     private static final int MAX_CONFIRM_SEC = 86_400;
 
     /**
-     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} or {@code aside}. A revision is
-     *     {@code lost} if a conflicting one won after a network partition, and {@code aside} once that is resolved
+     * @param state {@code running}, {@code refused}, {@code earlier}, {@code lost} or {@code aside}. A revision that
+     *     lost a conflict after a network partition is {@code lost}, or {@code aside} once the conflict is settled
      */
     public record RevisionView(
             int number, String id, String parent, String author, String node, long timeMs, String note, String state) {}
@@ -33,7 +33,7 @@ public record RevisionRoutes(ManagedNode node) {
     /** @param confirmSec the seconds left to confirm the newest revision before it is rolled back automatically */
     public record HistoryView(List<RevisionView> revisions, Optional<Long> confirmSec) {}
 
-    /** @param lists the client allow and deny lists, encoded as EDN comments so that a backup can include them */
+    /** @param lists the contents of the allow and deny lists, as EDN comment lines to include in a backup */
     public record RevisionTextView(String id, String text, String lists) {}
 
     public record RevisionResultView(
@@ -164,7 +164,7 @@ public record RevisionRoutes(ManagedNode node) {
      * use an invitation to obtain the cluster's keys.
      */
     private InvitationView invite() {
-        of(node); // throws unless :revisions is enabled; otherwise the API must not reveal the cluster's keys
+        of(node); // throws if :revisions is off, because the API must then not reveal the cluster's keys
         AdminApi api = node.settings().control().adminApi();
         if (api.apiKey().isEmpty() && api.apiKeyFile().isEmpty()) {
             throw new HttpError(

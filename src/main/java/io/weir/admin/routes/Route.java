@@ -137,7 +137,6 @@ public record Route(
         return new Route(method, path, summary, access, parameters, request, status, shape, handler);
     }
 
-    /** Sets the route's response type, and the handler that produces the response. */
     <T> Route returns(Class<T> type, Function<Request, T> view) {
         return answers(Shape.of(type)).by(call -> RouteResponse.ok(view.apply(call)));
     }
@@ -146,7 +145,7 @@ public record Route(
         return answers(Shape.listOf(type)).by(call -> RouteResponse.ok(views.apply(call)));
     }
 
-    /** Makes the route reserve heap for a response that lists all targets. Call this after setting the handler. */
+    /** Makes the route reserve heap memory before it builds a list of all targets. Set the handler first. */
     Route withRowMemory() {
         return by(call -> {
             call.admitRows();

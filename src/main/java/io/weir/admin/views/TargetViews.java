@@ -52,8 +52,8 @@ public final class TargetViews {
      * @param checkedHere whether this node checks the target
      * @param checkedBy the ids of the nodes that check the target instead of this node
      * @param checkedByNames the display names of those nodes
-     * @param reason the reason for the effective weight, as text; {@code reasonKind} and {@code cause} encode it
-     * @param cause why the target is excluded, or null. Also set if all targets are down, so this one is used anyway
+     * @param reason a text that explains the effective weight; programs should use {@code reasonKind} and {@code cause}
+     * @param cause why the target is excluded, or null. Also set for a target that is used because all are down
      * @param openConnections the connections that count against the target's limit; null without a limit
      */
     public record TargetHealthView(

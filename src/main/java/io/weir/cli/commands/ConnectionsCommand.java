@@ -181,8 +181,8 @@ final class ConnectionsCommand extends PrintingCommand {
     }
 
     /**
-     * Prints the connections. If the admin API fails after some rows were printed, the command fails. Falling back to
-     * the pinned flow table at that point would print those rows twice.
+     * Prints the connections. If the admin API fails after some rows were printed, the command ends with an error. It
+     * must not fall back to reading the pinned flow table then, because that would print those rows again.
      */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {

@@ -27,7 +27,7 @@ public final class Switchover {
     private final Network network;
     private final Optional<VrrpFile> vrrp;
 
-    /** @throws CommandFailure if keepalived's file on this host cannot be read */
+    /** @throws CommandFailure if this host's keepalived.conf cannot be read */
     public Switchover(CommandServices services, Import imported, Path etc) {
         try {
             this.vrrp = imported.vrrp(etc.resolve("keepalived/keepalived.conf"), host(services));
@@ -39,7 +39,7 @@ public final class Switchover {
         this.network = services.network();
     }
 
-    /** @throws CommandFailure if the file is unreadable, or is invalid for the load balancer it was written for */
+    /** @throws CommandFailure if the file is unreadable, or the original load balancer would reject it */
     public static Import read(CommandServices services, Path file, Optional<Dialect> dialect) {
         try {
             return Import.of(file, dialect, host(services));
@@ -76,8 +76,8 @@ public final class Switchover {
     }
 
     /**
-     * Returns this host's static addresses. If one became a VIP, the {@code weir-vips} script would duplicate it on the
-     * peer. Omits keepalived's VIPs and this node's cluster address, because the script never adds those.
+     * Returns this host's static addresses, which must not become VIPs: the {@code weir-vips} script would add them on
+     * the peer too. Omits keepalived's VIPs and this node's cluster address, because the script never adds those.
      */
     private List<IpAddress> fixedAddresses(IpAddress peer) {
         List<IpAddress> moving = vrrp.map(VrrpFile::addresses).orElse(List.of());

@@ -4,7 +4,7 @@ import io.weir.flow.Frames;
 import io.weir.policy.FactCounts;
 import java.util.function.Consumer;
 
-/** Counts the target state updates exchanged with peers. Also parses their frames, to count malformed ones. */
+/** Counts the target state updates exchanged with peers. Also parses received frames and counts malformed ones. */
 final class FactCounters {
 
     long said;
@@ -38,7 +38,7 @@ final class FactCounters {
         return true;
     }
 
-    /** Increments a counter if the outcome says that the store was full. Returns the outcome unchanged. */
+    /** Counts the outcome if it is NO_ROOM, which means that the store was full. Returns the outcome unchanged. */
     FactStore.Outcome count(FactStore.Outcome outcome) {
         noRoom += outcome == FactStore.Outcome.NO_ROOM ? 1 : 0;
         return outcome;

@@ -9,7 +9,7 @@ public enum LinkKind {
     /** Carries the health, circuit breaker and drain state of targets. */
     FACTS(1 << 20, 4 << 20),
     FLOWS(64 << 10, 4 << 20),
-    /** Carries whole configurations. Older versions reject this kind; see {@link Identity#takesConfigLinks}. */
+    /** Carries whole configurations. Older Weir versions reject such links; see {@link Identity#takesConfigLinks}. */
     CONFIG(16 << 20, 32 << 20);
 
     private final int frameBytes;

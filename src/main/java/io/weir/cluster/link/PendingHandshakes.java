@@ -37,7 +37,7 @@ final class PendingHandshakes {
             this.hangUp = hangUp;
         }
 
-        /** Closes the connection; callable from any thread. */
+        /** Closes the connection and records the reason. Any thread may call this method. */
         synchronized void reject(LinkRefusal why) {
             if (rejection.isEmpty()) {
                 rejection = Optional.of(why);
@@ -77,7 +77,7 @@ final class PendingHandshakes {
         return evicted;
     }
 
-    /** Marks a connection as authenticated, so that it is no longer closed to make space for new connections. */
+    /** Marks a connection as authenticated. From then on, it is never closed to make room for new connections. */
     synchronized void prove(Caller caller) {
         if (unknown.remove(caller) || known.remove(caller)) {
             proven.add(caller);
@@ -90,7 +90,7 @@ final class PendingHandshakes {
         proven.remove(caller);
     }
 
-    /** Adds the address of a peer that has completed a handshake. */
+    /** Remembers a peer's address after a successful handshake. Connections from it then have a separate limit. */
     synchronized void addPeer(InetAddress address) {
         if (peers.add(address) && peers.size() > KNOWN_ADDRESSES) {
             peers.remove(peers.iterator().next());

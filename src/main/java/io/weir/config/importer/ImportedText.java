@@ -76,7 +76,7 @@ final class ImportedText {
         List<Remarks.Remark> general = new ArrayList<>();
         Map<Draft.Service, List<Remarks.Remark>> remarks = new IdentityHashMap<>();
         for (List<Remarks.Remark> same : Remarks.grouped(draft.remarks.all())) {
-            // A warning about several proxies appears once, at the top. An error appears above each affected proxy.
+            // Write a warning about several proxies once, at the top of the file. Write errors above each proxy.
             boolean isGeneral = same.getFirst().severity() == Remarks.Severity.DIFFERS
                     && same.stream().anyMatch(remark -> !isInSameProxy(remark, same.getFirst()));
             for (Remarks.Remark remark : same) {
@@ -137,7 +137,7 @@ final class ImportedText {
                         .collect(Collectors.joining("\n  ", "\n\n :settings\n {", "}"));
     }
 
-    /** Formats warnings as EDN comments. Equal warnings share one comment, which quotes only the first directive. */
+    /** Formats warnings as EDN comments. Equal warnings share one comment, which lists their line numbers. */
     private List<String> comments(List<Remarks.Remark> remarks, String indent) {
         List<String> comments = new ArrayList<>();
         for (List<Remarks.Remark> same : Remarks.grouped(remarks)) {

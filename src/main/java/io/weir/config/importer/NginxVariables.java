@@ -18,7 +18,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Converts each nginx variable that selects an upstream to a function from a connection to the variable's value. */
+/** Models the nginx variables that select an upstream. Each becomes a function from a connection to its value. */
 final class NginxVariables {
 
     private static final Pattern VARIABLE = Pattern.compile("\\$(?:\\{(\\w+)}|(\\w+))");

@@ -34,7 +34,7 @@ final class ProxyText {
     /** These keys change what the servers receive, so all server pools of a proxy must use the same values. */
     private static final Set<String> MUST_AGREE = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
 
-    /** The keys that apply to only one protocol. An nginx server can become separate proxies for TCP and UDP. */
+    /** The keys that apply only to TCP or only to UDP. One nginx server block can yield a proxy for each protocol. */
     private static final Map<Protocol, Set<String>> OF_PROTOCOL = Map.of(
             Protocol.TCP, Set.of("connection-timeout-sec", "on-idle"),
             Protocol.UDP, Set.of("udp-timeout-sec", "per-datagram"));
@@ -86,7 +86,7 @@ final class ProxyText {
         if (routing.byName().isEmpty()) {
             keys.remove("hello-timeout-ms");
         }
-        // keepalived, HAProxy and nginx refuse clients while all servers are down. Weir needs :when-no-target for that.
+        // Set :when-no-target, so that Weir refuses clients while no server is up, as keepalived, HAProxy and nginx do.
         if (targets.isChecked
                 || routing.defaultPool().isEmpty()
                 || Stream.of(routing.bySource(), routing.byName())
@@ -124,7 +124,7 @@ final class ProxyText {
         return true;
     }
 
-    /** Whether some clients may find no server of their own address family. Host names are assumed to be IPv4-only. */
+    /** Whether a server pool has no server in some client's address family. Host names count as IPv4-only. */
     private boolean needsOtherFamily() {
         return Stream.concat(
                         service.listeners().stream().map(ImportedListener::address),
@@ -143,7 +143,7 @@ final class ProxyText {
         pools.stream()
                 .flatMap(pool -> pool.servers.stream())
                 .filter(server -> !server.isNamed())
-                // Skip servers of the other address family: they see a source NAT address, as they did before.
+                // Skip servers of the other address family. Source NAT still hides the client's address from them.
                 .filter(server -> own.stream().anyMatch(address -> server.mayServe(address.family())))
                 .filter(server ->
                         IpAddress.parse(server.host).isLoopback() || own.contains(IpAddress.parse(server.host)))
@@ -187,8 +187,8 @@ final class ProxyText {
     }
 
     /**
-     * Returns the prefixes for :deny. Weir's {@code :local} address listens on both IPv4 and IPv6. If the original
-     * program listened on only one address family, and the other family could reach a server, that family is denied.
+     * Returns the prefixes for :deny. The imported load balancer may have listened on only IPv4 or only IPv6, but
+     * Weir's {@code :local} address covers both. The extra family is denied if its clients could reach a server.
      */
     private List<Cidr> denied(boolean crossesFamilies) {
         List<Cidr> denied = routing.deny();
@@ -201,7 +201,7 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // Deny the unwanted family. With an :allow list, denying that family's allowed prefixes is enough.
+        // Deny all clients of the unwanted address family. With an :allow list, only the listed ones need denying.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -217,8 +217,8 @@ final class ProxyText {
     }
 
     /**
-     * Merges the options of all pools, because Weir sets most options per proxy. If pools disagree, the default pool's
-     * value is used. If the default pool has only one server, the largest pool's value is used instead.
+     * Merges the options of all server pools, because Weir sets most options per proxy. If the pools disagree, the
+     * default pool wins, provided that it has several servers. Otherwise the largest pool wins.
      */
     private Map<String, String> options() {
         Pool leading = routing.defaultPool()
@@ -238,7 +238,7 @@ final class ProxyText {
                     leading.origin,
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // Weir applies ":session-persistence true" only to default targets, so copy it from the default pool alone.
+        // In Weir, ":session-persistence true" affects only the default targets, so only the default pool decides it.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             options.compute(
                     "session-persistence",
@@ -274,7 +274,7 @@ final class ProxyText {
         return pool.options.containsKey("session-persistence");
     }
 
-    /** Writes a prefix list. If an input file has the same prefixes, names that file, so that edits to it apply. */
+    /** Writes an :allow or :deny list. If an input file has the same prefixes, refers to it, so later edits apply. */
     private void clients(String key, List<Cidr> prefixes, Map<String, String> keys) {
         if (prefixes.isEmpty()) {
             return;

@@ -23,7 +23,6 @@ final class TargetsText {
     private final Remarks remarks;
     private final Map<String, String> commonCheck;
 
-    /** Whether any target has a health check. */
     final boolean isChecked;
 
     TargetsText(List<Pool> pools, List<PortRange> ports, Remarks remarks) {
@@ -41,9 +40,9 @@ final class TargetsText {
     }
 
     /**
-     * Returns the health check keys that all targets share, to be written once on the proxy. A target with its own
-     * :type does not inherit :send, :expect, :steps or :command. So if the targets differ in any of these five keys,
-     * only timing keys are returned. The interval and the timeout are only returned together.
+     * Returns the health check keys that all targets share, to be written once on the proxy. If the targets differ in
+     * :type, :send, :expect, :steps or :command, only timing keys are returned, because a target that sets :type
+     * inherits none of the other four. The interval and the timeout are returned together or not at all.
      */
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
@@ -72,7 +71,7 @@ final class TargetsText {
     /** Formats the servers of a pool as a vector of targets. Without a pool, the result refuses all clients. */
     String of(Optional<Pool> pool, String lineBreak) {
         if (pool.isEmpty()) {
-            // Weir does not allow an empty target list. A single target with weight 0 also refuses all clients.
+            // Weir does not allow an empty target list, so write one target with weight 0, which refuses all clients.
             Map<String, String> keys = address(pools.getFirst().servers.getFirst());
             keys.put("weight", "0");
             return "; These clients are refused, because the target has no weight."

@@ -41,12 +41,12 @@ public final class Keys<R> {
         return List.copyOf(keys);
     }
 
-    /** Returns a view that marks each key declared through it with the given restart requirement. */
+    /** Returns a view for declaring keys. {@code needed} says whether changing those keys requires a restart. */
     public Keys<R> restart(Restart needed) {
         return new Keys<>(section, defaults, needed, declared);
     }
 
-    /** Returns a view for keys whose values belong to a nested record. {@code part} is that record's getter. */
+    /** Returns a view for declaring keys that are stored in a nested record. {@code part} gets the nested record. */
     public <P> Keys<P> part(Function<R, P> part) {
         Consumer<Key<R, ?>> outer = declared;
         return new Keys<>(
@@ -81,12 +81,12 @@ public final class Keys<R> {
         return section.refuse(name, message);
     }
 
-    /** Reports unknown keys now, so that they are listed before errors about conflicting values. */
+    /** Reports unknown keys. Calling this early lists them before any errors about conflicting values. */
     public void close() {
         section.close();
     }
 
-    /** The declaration of one key. Each method's last argument is a getter, used when writing the configuration. */
+    /** Declares one key. The last argument of each method gets the key's value from the record, for writing it out. */
     public final class Declaration {
 
         private final String name;
@@ -113,15 +113,15 @@ public final class Keys<R> {
             return section.maybe(name, kind).orElse(fallback);
         }
 
-        /** Reads an optional key; nil counts as missing. {@code otherwise} documents what a missing key means. */
+        /** Reads an optional key; nil counts as missing. {@code otherwise} is the manual's text for an omitted key. */
         public <T> Optional<T> maybe(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(kind, Optional.empty(), otherwise, value);
             return section.maybe(name, kind);
         }
 
         /**
-         * Reads a key that inherits its default from another section. Setting the key to nil means "no value" instead
-         * of the inherited one. The nil is preserved when the configuration is written.
+         * Reads a key that inherits its default from another section. An explicit nil means "no value", and turns
+         * inheritance off. So the nil is kept when the configuration is written back.
          */
         public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(Kind.orNil(kind), Optional.empty(), otherwise, value.andThen(Optional::of));

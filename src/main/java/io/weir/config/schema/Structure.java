@@ -28,12 +28,12 @@ public record Structure<R>(
         Map<String, Object> rules)
         implements Kind<R> {
 
-    /** Describes a map in which every key has a default value. */
+    /** Creates the structure of a configuration map in which every key has a default value. */
     public static <R> Structure<R> of(String allowed, R defaults, Function<Keys<R>, Optional<R>> record) {
         return of(allowed, Optional.of(defaults), record);
     }
 
-    /** Describes a map that has required keys. */
+    /** Creates the structure of a configuration map that has required keys. */
     public static <R> Structure<R> of(String allowed, Function<Keys<R>, Optional<R>> record) {
         return of(allowed, Optional.empty(), record);
     }
@@ -47,14 +47,14 @@ public record Structure<R>(
         return new Structure<>(allowed, record, Optional.of(base), keys, name, rules);
     }
 
-    /** Returns a copy that writes the named keys first. */
+    /** Returns a copy in which these keys come first when the configuration is written. */
     public Structure<R> first(String... names) {
         List<Key<R, ?>> sorted = new ArrayList<>(keys);
         sorted.sort(Comparator.comparing(key -> !List.of(names).contains(key.name())));
         return new Structure<>(allowed, record, defaults, List.copyOf(sorted), name, rules);
     }
 
-    /** Returns a copy whose JSON schema has a name, so that other schemas can refer to it. */
+    /** Returns a copy with a named JSON schema, which other schemas can refer to. {@code more} adds schema keywords. */
     public Structure<R> named(String called, Map<String, Object> more) {
         return new Structure<>(allowed, record, defaults, keys, called, more);
     }

@@ -23,7 +23,7 @@ public final class Tunnel {
                 : 0;
     }
 
-    /** Returns the key of the tunnel's source address in the map {@code sources}. */
+    /** Returns the index of the tunnel's source address in the BPF map {@code sources}. */
     public static int source(int tunnel) {
         return tunnel >> SOURCE_SHIFT & 0xff;
     }

@@ -33,8 +33,8 @@ public final class ShadowTargets implements AutoCloseable {
     private final LongSupplier nanos;
 
     /**
-     * The configured targets that no replicated flow uses. Storing the used targets instead could take unbounded
-     * memory, because the peers' flows can name any number of targets.
+     * The configured targets that no flow replicated from a peer uses. This set is bounded by the configuration. The
+     * set of used targets would not be, because the peers' flows can refer to any number of targets.
      */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 
@@ -53,7 +53,7 @@ public final class ShadowTargets implements AutoCloseable {
         this.nanos = nanos;
     }
 
-    /** Whether a replicated flow used this target at the last scan. Returns true if there is no recent scan. */
+    /** Whether the last flow table scan found a peer's flow to this target. Without a recent scan, assumes so. */
     public synchronized boolean has(int target) {
         if (FlowCommandAbi.ShadowState.ALL.get(maps.apply(MapShape.SHADOW_STATE).get(0)) == 0) {
             return false;

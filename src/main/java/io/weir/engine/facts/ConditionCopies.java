@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Helpers that make modified copies of the immutable {@link Conditions} and its maps. */
 final class ConditionCopies {
 
     private ConditionCopies() {}

@@ -31,7 +31,8 @@ final class HealthFold {
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            // Empty means that checks have stopped. But keep UNKNOWN, which can mean that the target was added again.
+            // If checks have stopped (empty change), drop the old result. Keep UNKNOWN, as the target may have been
+            // re-added and be waiting for its first check.
             if (change.isEmpty() && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
@@ -78,7 +79,7 @@ final class HealthFold {
         return with(state, new CheckResults(before.own(), before.localFaults(), reports), changed.keySet(), now);
     }
 
-    /** Discards the peers' reports, so that only this node's checks count. */
+    /** Discards the peers' health reports, so that only this node's own health checks count. */
     static State withoutReports(State state, long now) {
         CheckResults before = state.checks();
         return with(
@@ -89,8 +90,8 @@ final class HealthFold {
     }
 
     /**
-     * Marks new targets as unchecked, so that they get no connections before their first health check. The state must
-     * have a configuration.
+     * Marks new targets as unchecked, so that they get no connections before their first health check. Requires that
+     * {@code state.desired()} is present.
      */
     static CheckResults withUnchecked(State state, Set<ProxyTarget> added) {
         Desired desired = state.desired().orElseThrow();
@@ -141,8 +142,8 @@ final class HealthFold {
     }
 
     /**
-     * Whether the target is known to be down. A peer's unverified failure report does not count. If it did, this node's
-     * next passing check would trigger slow start for a target that never failed here.
+     * Whether the target is known to be down. A failure that only a peer has reported does not count. Otherwise this
+     * node's next passing check would look like a recovery, and would needlessly trigger slow start.
      */
     private static boolean isDown(Optional<HealthStatus> health, UnhealthyOrigin doubt) {
         return doubt == UnhealthyOrigin.NONE

@@ -108,7 +108,7 @@ public record State(
         return observed.names();
     }
 
-    /** The peers that a drain waits for. A drain is complete only when their connections to the target end too. */
+    /** The peers whose connections to a target must also end before a drain of that target is complete. */
     public Set<NodeId> drainingPeers() {
         return peers.draining();
     }

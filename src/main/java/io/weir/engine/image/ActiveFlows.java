@@ -27,7 +27,7 @@ public interface ActiveFlows {
     long flowsOn(int proxy, int target);
 
     /**
-     * Counts the open connections of all proxies whose numbers are not in the given set, by target index.
+     * Counts the open connections per target index, leaving out the proxies whose numbers are in {@code proxies}.
      *
      * @throws DataplaneException if the counters cannot be read
      */

@@ -42,7 +42,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         return edit.done();
     }
 
-    /** Returns the entries of {@code map} that may differ in {@code other}, by skipping the pieces that both share. */
+    /** Returns the entries of {@code map}, minus the internal hash pieces that it shares with {@code other}. */
     public static <K, V> Map<K, V> without(Map<K, V> map, Map<K, V> other) {
         if (map == other) {
             return Map.of();

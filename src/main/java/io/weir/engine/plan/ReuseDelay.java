@@ -29,7 +29,7 @@ public final class ReuseDelay {
         return since != Ids.IN_USE && now - since >= delayMs;
     }
 
-    /** Returns the target indices whose reuse delay has expired. Each can be freed once it has no flows left. */
+    /** Returns the unused target indices whose reuse delay has passed. Each can be freed once no flow refers to it. */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);
         Set<Integer> indices = new HashSet<>();

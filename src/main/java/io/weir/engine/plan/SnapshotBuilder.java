@@ -19,7 +19,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 
-/** Builds the proxy, target and interface statuses that a snapshot reports. */
 public final class SnapshotBuilder {
 
     private static final String RETIRING = "no listener is left; it is detached when its connections have ended";

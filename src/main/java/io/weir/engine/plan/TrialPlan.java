@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  */
 public final class TrialPlan {
 
-    /** 240.0.0.0, the start of a reserved IPv4 range from which host names get placeholder addresses. */
+    /** Host names get placeholder addresses, counting up from 240.0.0.0 (a reserved IPv4 range). */
     private static final int STAND_INS = 0xf000_0000;
 
     private TrialPlan() {}
@@ -35,7 +35,7 @@ public final class TrialPlan {
         return shortage(desired, Map.of());
     }
 
-    /** Like {@link #shortage(Desired)}, but counts one address per host name. Empty if no target has a host name. */
+    /** Like {@link #shortage(Desired)}, but assumes one address for each host name. Empty if there are no names. */
     public static Optional<String> shortageWithNames(Desired desired) {
         Map<String, List<IpAddress>> names = new HashMap<>();
         desired.proxies().stream()

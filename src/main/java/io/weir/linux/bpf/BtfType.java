@@ -38,7 +38,6 @@ record BtfType(int kind, String name, int size, int reference, int count, List<M
         return kind == ENUM || kind == ENUM64;
     }
 
-    /** Whether this is a typedef, a qualifier or a tag of another type. */
     boolean isAlias() {
         return kind == TYPEDEF || kind == VOLATILE || kind == CONST || kind == RESTRICT || kind == TYPE_TAG;
     }

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * Provides locks between processes. Each lock is one byte of a file that only its owner can open. The kernel releases a
  * lock when its process exits.
  *
- * <p>Earlier Weir versions take an exclusive lock on a different, world-readable file. This class takes a shared lock
- * on that file to keep those versions out. Other users cannot block the shared lock, because they would need an
- * exclusive lock, which requires write access.
+ * <p>Earlier Weir versions take an exclusive lock on a world-readable legacy file. To keep those versions out, this
+ * class also takes a shared lock on the legacy file. Only an exclusive lock could block the shared lock, and other
+ * users lack the write access that an exclusive lock requires.
  */
 public final class LockFile {
 
@@ -31,13 +31,12 @@ public final class LockFile {
 
     private @Nullable FileChannel formerOpened;
 
-    /** @param former the legacy lock file, which earlier Weir versions use */
+    /** @param former the lock file of earlier Weir versions, which is locked too */
     public LockFile(Path file, Path former) {
         this.file = file;
         this.former = former;
     }
 
-    /** A lock that this process holds. */
     public record Held(FileLock lock, FileLock formerLock) implements AutoCloseable {
 
         @Override
@@ -120,9 +119,9 @@ public final class LockFile {
     }
 
     /**
-     * Finds the process that holds a lock, in /proc/locks lines such as {@code 1: POSIX ADVISORY WRITE 4711 00:1a:123
-     * 99 99}. The last fields are the pid, device:inode, first byte and last byte. The device is not compared, so
-     * another user could fake a match on another file system. Untrusted processes are thus ignored.
+     * Finds the process that holds a lock. A line of /proc/locks looks like {@code 1: POSIX ADVISORY WRITE 4711
+     * 00:1a:123 99 99}, and ends with the pid, device:inode, first byte and last byte. The device is not compared, so
+     * untrusted processes are ignored: they could lock a file with the same inode number on another file system.
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
         return locks.map(line -> line.trim().split(" +"))

@@ -49,7 +49,6 @@ public record NetlinkMessage(int type, ByteBuffer body) {
         return messages;
     }
 
-    /** Builds a netlink request with the given NLM_F_* flags. */
     static byte[] request(int type, int flags, byte[] body) {
         return ByteBuffer.allocate(HEADER + body.length)
                 .order(ByteOrder.nativeOrder())
@@ -102,7 +101,7 @@ public record NetlinkMessage(int type, ByteBuffer body) {
             return new Attributes(values);
         }
 
-        /** Returns a 2-byte or 4-byte attribute; 0 if it is absent. */
+        /** Returns the value of a 2-byte or 4-byte integer attribute; 0 if it is absent. */
         int number(int type) {
             ByteBuffer value = values.get(type);
             if (value == null || value.limit() < 2) {

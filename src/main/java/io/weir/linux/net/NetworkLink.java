@@ -69,7 +69,7 @@ public record NetworkLink(
 
     private static NetworkLink of(NetlinkMessage message) {
         NetlinkMessage.Attributes attributes = message.attributes(LINK);
-        // IFLA_LINK normally names the parent interface, but for veth and netkit it names the peer, so ignore it.
+        // IFLA_LINK is ignored for veth and netkit, where it names the other end of the pair instead of a parent.
         NetlinkMessage.Attributes info = attributes.nested(IFLA_LINKINFO);
         Optional<String> kind = info.text(IFLA_INFO_KIND);
         boolean isPair = kind.filter(name -> name.equals("veth") || name.equals("netkit"))

@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Reports the results of health checks to the engine, and records their latencies. */
 final class EngineReporter implements HealthProber.Sink {
 
     /** The errors that mean that this host has no route or link to the target. */
@@ -42,7 +41,7 @@ final class EngineReporter implements HealthProber.Sink {
             }
             case CheckResult.Failed failed -> failed(target, failed);
             case CheckResult.NotMade notMade -> {
-                // The check could not run. Report UNKNOWN, or startup would keep waiting for a first result.
+                // The check could not run. Report UNKNOWN, because startup waits until each target has a result.
                 if (engine.state().checks().awaitsFirstCheck(target)) {
                     report(target, new Checked(Status.UNKNOWN, notMade.message()));
                 }
@@ -57,8 +56,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.tell(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // Report an unhealthy target again if the cause has switched between "this host has no route" and "the target
-        // failed". The state file does not store the cause, so this also restores it after a restart.
+        // The target is already reported as unhealthy. Report it again if the cause (local fault or target failure)
+        // differs from the engine's. That can also happen after a restart, because the state file omits the cause.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

@@ -29,7 +29,7 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
         UNSURE
     }
 
-    /** @param jumps the number of jumps that led to the chain */
+    /** Evaluates the rules of a chain. {@code jumps} is the number of jump and goto statements that led to it. */
     Outcome through(String chain, int jumps) {
         if (jumps > MAX_JUMPS) {
             return Outcome.UNSURE;
@@ -65,7 +65,7 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
         return mayStopPacket(rule) ? Optional.of(Outcome.UNSURE) : Optional.empty();
     }
 
-    /** Whether a rule without a verdict may still stop the packet, as a redirect or an iptables extension can. */
+    /** Whether a rule that has no verdict may still stop the packet. Redirects and iptables extensions can do so. */
     private boolean mayStopPacket(JsonNode rule) {
         JsonNode last = rule.path("expr").path(rule.path("expr").size() - 1);
         return wanted == Outcome.ACCEPTED
@@ -96,8 +96,8 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     }
 
     /**
-     * Applies a rule's verdict. If it is unknown whether the rule matches, the packet may skip the rule. The
-     * {@code wanted} outcome is then certain only if both this verdict and the later rules lead to it.
+     * Applies a rule's verdict. If it is unknown whether the rule matches, both cases must give the {@code wanted}
+     * outcome. So evaluation continues if the verdict gives that outcome, and otherwise the result is UNSURE.
      */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

@@ -37,7 +37,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Turns configuration changes into revisions, and runs the {@link Agreement} that distributes them to peers. */
+/** Stores each configuration change as a numbered revision, which {@link Agreement} distributes to the peers. */
 public final class RevisionService implements Revisions, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(RevisionService.class);
@@ -138,7 +138,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
                                 + ": see 'weir history', and make the change again; 'weir apply --restore' replaces the later changes");
             }
             if (draft.confirmSeconds() > 0) {
-                // Check that the current revision is readable, as it is restored if nobody confirms this change.
+                // An unconfirmed change is rolled back to the current revision, so check that this revision is
+                // readable.
                 read(Optional.of(history.head()
                         .orElseThrow(
                                 () -> refused("the first revision has no predecessor to roll back to: omit --confirm"))
@@ -173,7 +174,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    /** Returns the revision to roll back to by default. Throws if the last change was an automatic rollback. */
+    /** Returns the revision to restore if the user names none. Throws if the last change was an automatic rollback. */
     private Header previous() {
         List<Header> chain = view.history().chain();
         if (!chain.isEmpty()
@@ -240,7 +241,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private enum Purpose {
         CHANGE,
         ROLLBACK,
-        /** A rollback to a revision that lost a conflict after a network partition. This settles the conflict. */
+        /** Restores a revision that was discarded in a conflict after a network partition, and ends that conflict. */
         SETTLEMENT
     }
 
@@ -290,7 +291,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     private Agreement.Outcome await(CompletableFuture<Agreement.Outcome> outcome) {
         try {
             Agreement.Outcome done = outcome.get(1, TimeUnit.MINUTES);
-            runStep(() -> {}); // an empty step refreshes "view", so that the caller sees the new revision
+            runStep(() -> {}); // the no-op makes runStep refresh "view", so the caller sees the new revision
             return done;
         } catch (ExecutionException failed) {
             throw failed.getCause() instanceof RefusedException refused ? refused : new IllegalStateException(failed);
@@ -335,8 +336,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
     }
 
     /**
-     * Rolls all nodes back to {@code parent}, and then always throws to report the failed change. If {@code parent} was
-     * applied with {@code --confirm}, its confirmation timer starts again.
+     * Rolls all nodes back to the revision {@code parent}. Always throws afterwards, to report that a change failed. If
+     * {@code parent} was applied with {@code --confirm}, the timer for confirming it starts again.
      */
     private void revert(Header failed, Header parent, String failures) {
         try {
@@ -353,7 +354,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         return runner.readLists(self);
     }
 
-    /** Combines this node's own settings, the running revision and the changed allow and deny lists. */
+    /** Builds a configuration from the local settings, the running revision and any changed allow or deny lists. */
     public synchronized Desired completed(Desired own, ListUpdate lists) {
         return lists.changed().isEmpty()
                 ? runner.completed(own)

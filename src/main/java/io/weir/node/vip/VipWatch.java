@@ -38,7 +38,7 @@ public final class VipWatch implements AutoCloseable {
     private volatile Optional<NotifyFifo> fifo = Optional.empty();
     private Optional<Path> path = Optional.empty();
 
-    /** True if keepalived reported the roles, false if they were inferred. Written under the lock of {@link #roles}. */
+    /** True if keepalived reported the VRRP roles, false if they were inferred. Writers must lock {@link #roles}. */
     private volatile boolean isReported;
 
     private volatile Optional<String> missingReports = Optional.empty();
@@ -46,7 +46,7 @@ public final class VipWatch implements AutoCloseable {
     /** Infers the VRRP roles when keepalived's reports are not available. */
     public interface Inference {
 
-        /** Returns the known role of each VRRP instance that uses this FIFO; empty if no VRRP daemon runs. */
+        /** Returns the known roles of the VRRP instances that report to this FIFO; empty if no VRRP daemon runs. */
         Optional<Map<String, Told>> roles(Path fifo);
     }
 
@@ -56,7 +56,7 @@ public final class VipWatch implements AutoCloseable {
         this.listener = listener;
     }
 
-    /** Switches to this notify FIFO. If the argument is empty, stops reading and forgets the roles. */
+    /** Starts to read keepalived's notify FIFO at this path. Without a path, stops and forgets the VRRP roles. */
     public synchronized void listen(Optional<Path> wanted) {
         if (wanted.equals(path)) {
             return;

@@ -55,7 +55,7 @@ class VipChecksTest {
             include my more.vips   | BACKUP | 192.0.2.1  | WARNING .* does not expand.*
             ${VIP}                 | BACKUP | 192.0.2.1  | WARNING .* does not expand.*
             """)
-    void vips_that_contradict_the_keepalived_configuration_or_vrrp_role_are_reported(
+    void doctor_reports_vips_that_contradict_the_keepalived_configuration_or_the_vrrp_role(
             String line, String role, String held, String expected) throws IOException {
         Files.writeString(Files.createDirectory(directory.resolve("more")).resolve("web.vips"), "192.0.2.80");
         assertThat(findings(FILE.replace("LINE", line), role, held)).matches(expected);
@@ -101,7 +101,7 @@ class VipChecksTest {
     }
 
     @Test
-    void missing_weir_settings_are_reported_in_a_keepalived_configuration_written_for_haproxy() throws IOException {
+    void doctor_reports_missing_weir_settings_in_a_keepalived_conf_that_was_written_for_haproxy() throws IOException {
         String file = """
                 vrrp_script check { script "SCRIPT" }
                 vrrp_instance clients { virtual_ipaddress { ADDRESS } }
@@ -121,7 +121,7 @@ class VipChecksTest {
     }
 
     @Test
-    void a_file_that_includes_itself_is_refused() {
+    void a_keepalived_configuration_that_includes_itself_is_refused() {
         assertThatThrownBy(() -> findings("include *.conf", "MASTER", "192.0.2.80"))
                 .hasMessageContaining("includes itself");
     }

@@ -18,8 +18,9 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.HKDFParameterSpec;
 
 /**
- * An independent implementation of protocol version 1 as it was released. It shares no protocol code with the product,
- * so that it never changes. Its frame types are 0 (identity), 1 (data), 2 (ask) and 3 (answer).
+ * An independent implementation of version 1 of the cluster protocol, as it was released. It shares no protocol code
+ * with Weir, so that changes to Weir cannot affect it. The frame types are 0 (identity), 1 (data), 2 (ask) and 3
+ * (answer).
  */
 final class FirstVersion {
 

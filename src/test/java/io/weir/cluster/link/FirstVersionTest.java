@@ -66,7 +66,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void a_node_identity_encodes_its_capability_bytes_after_the_fields_of_protocol_version_1() throws IOException {
+    void a_node_identity_is_encoded_as_the_fields_of_protocol_version_1_plus_capability_bytes() throws IOException {
         Identity first = identity("caller", 3);
         Identity present = new Identity(first.node(), first.boot(), first.address(), first.age());
 
@@ -89,7 +89,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void a_node_identity_encodes_its_second_capability_byte_after_the_name_and_readiness_fields() throws IOException {
+    void the_second_capability_byte_is_encoded_at_the_end_of_a_node_identity() throws IOException {
         Identity first = identity("caller", 3);
         Identity.Standing standing = new Identity.Standing(false, List.of(7), List.of());
         Identity present =
@@ -110,7 +110,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void an_identity_with_readiness_fields_stays_compatible_with_protocol_version_1() throws IOException {
+    void a_node_identity_with_the_newer_readiness_fields_is_compatible_with_protocol_version_1() throws IOException {
         Identity first = identity("n".repeat(64), 3);
         Identity.Standing standing = new Identity.Standing(
                 true,
@@ -160,7 +160,7 @@ class FirstVersionTest {
     }
 
     @Test
-    void replaying_a_version_1_handshake_produces_exactly_the_recorded_answer() throws IOException {
+    void a_node_answers_a_recorded_protocol_version_1_handshake_with_exactly_the_recorded_bytes() throws IOException {
         ByteArrayOutputStream answer = new ByteArrayOutputStream();
         Session session = new Handshake(identity("called", 4), Pair.ONE, false, repeating(0x22), () -> {
                     throw new AssertionError("version 1 has no ephemeral keys");
@@ -212,14 +212,17 @@ class FirstVersionTest {
         HandshakeTest.refused(LinkRefusal.NO_FORWARD_SECRECY, () -> Pair.get(answering));
     }
 
-    /** A caller announces its protocol version at the end of its nonce. The attacker corrupts those bytes. */
+    /**
+     * The connecting node announces its protocol version in the last bytes of its nonce. The attacker corrupts those
+     * bytes.
+     */
     @Test
     void a_man_in_the_middle_cannot_downgrade_two_nodes_to_version_1() {
         int lastOfNonce = 4 + 3 + 31;
         for (int place = lastOfNonce - 7; place < lastOfNonce; place++) {
             Pipe changed = new Pipe().change(place);
             HandshakeTest.refused(
-                    LinkRefusal.TRUNCATED, // the caller detects the tampering and disconnects
+                    LinkRefusal.TRUNCATED, // the connecting node detects the tampering and hangs up
                     () -> Pair.of(
                             Pair.handshake(Pair.CALLER, Pair.ONE),
                             Pair.handshake(Pair.CALLED, Pair.ONE),

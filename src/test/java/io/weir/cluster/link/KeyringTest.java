@@ -59,7 +59,7 @@ class KeyringTest {
 
     @ParameterizedTest
     @CsvSource({"rw-r--r--", "rw----r--", "rw-----w-", "rwxrwx--x"})
-    void a_world_accessible_file_is_refused(String permissions) throws IOException {
+    void a_keyring_file_that_all_users_can_access_is_refused(String permissions) throws IOException {
         Path file = file(permissions, HEX);
         assertThatThrownBy(() -> Keyring.read(file))
                 .isInstanceOf(IllegalStateException.class)

@@ -33,8 +33,8 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
 
     private static Difference of(Effect effect, Directive about, Collection<Draft.Service> services) {
         Set<PortRange> ports = new HashSet<>();
-        // Prefer the ports in the "bind" and "listen" lines of the original file. The imported services are only a
-        // fallback, because the import may have skipped a listener.
+        // Take the ports from the "bind" and "listen" lines of the original file, because the importer may have skipped
+        // a listener. Use the ports of the imported services only if those lines yield none.
         tree(about)
                 .filter(line -> List.of("bind", "listen").contains(line.keyword()))
                 .flatMap(line -> line.from(1).stream().limit(2))

@@ -28,7 +28,7 @@ class ImportedFilesTest {
     private Path directory;
 
     @Test
-    void line_ends_tabs_and_encodings_change_nothing() throws Exception {
+    void the_import_result_is_the_same_with_crlf_line_ends_tabs_or_another_character_encoding() throws Exception {
         for (Path sample : Imports.samples()) {
             Import plain = Imports.of(sample);
             assertThat(plain.breaks()).as("%s", plain.remarks()).isFalse();

@@ -125,7 +125,7 @@ class SetupTest {
     }
 
     @Test
-    void a_full_nat_pair_needs_no_gateway_and_uses_its_VIP_as_source_address() throws IOException {
+    void a_two_node_full_nat_setup_needs_no_gateway_and_uses_its_VIP_as_source_address() throws IOException {
         Setup setup = Setup.of(fullNatPair("192.0.2.21:8443"), new FirstHost());
 
         assertThat(read(setup).proxies().getFirst().option(ProxyOption.MODE)).isEqualTo(Mode.FULL_NAT);
@@ -140,7 +140,7 @@ class SetupTest {
     }
 
     @Test
-    void a_full_nat_failover_pair_needs_a_source_address_if_backends_are_on_another_interface() {
+    void two_node_full_nat_needs_a_source_address_if_the_backends_are_not_on_the_VIP_interface() {
         assertThatThrownBy(() -> Setup.of(fullNatPair("10.0.0.1:8443"), new FirstHost()))
                 .hasMessageEndingWith("with --source-address");
 
@@ -154,7 +154,7 @@ class SetupTest {
         "2001:db8::10, 192.0.2.21:8443, 192.0.2.81, 192.0.2.81/32 dev eth0",
         "192.0.2.10, [2001:db8:1::1]:8443, 2001:db8:1::81, 2001:db8:1::81/128 dev eth1"
     })
-    void a_full_nat_pair_needs_a_source_address_in_the_backends_ip_version_if_the_VIP_has_another(
+    void two_node_full_nat_needs_a_source_address_if_the_VIP_and_the_backends_differ_in_ip_version(
             String vip, String target, String source, String moved) throws IOException {
         assertThatThrownBy(() -> Setup.of(fullNatPair(List.of(vip), target), new FirstHost()))
                 .hasMessageEndingWith("with --source-address");
@@ -170,7 +170,7 @@ class SetupTest {
     }
 
     @Test
-    void a_dual_stack_pair_with_ipv4_backends_uses_its_ipv4_VIP_as_source_address_for_all_clients() throws IOException {
+    void two_node_full_nat_with_ipv4_backends_uses_the_ipv4_VIP_as_source_even_for_ipv6_clients() throws IOException {
         Desired desired =
                 read(Setup.of(fullNatPair(List.of("2001:db8::10", "192.0.2.10"), "192.0.2.21:8443"), new FirstHost()));
 
@@ -266,7 +266,7 @@ class SetupTest {
     }
 
     @Test
-    void hairpin_is_enabled_if_backends_share_a_link_with_clients() {
+    void the_generated_configuration_enables_hairpin_nat_if_backends_are_on_the_clients_link() {
         assertThat(Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.10", "192.0.2.21:80"), new FirstHost())
                         .configuration())
                 .contains(":hairpin true");
@@ -276,7 +276,7 @@ class SetupTest {
     }
 
     @Test
-    void the_files_for_a_pair_match_the_examples_in_the_manual() throws IOException {
+    void the_generated_files_for_a_two_node_setup_match_the_examples_in_the_manual() throws IOException {
         Setup setup = Setup.of(
                 pair(List.of("192.0.2.10", "2001:db8::10"), List.of("10.0.0.254", "2001:db8:1::fe")), new FirstHost());
         assertThat(setup.keepalived()
@@ -315,7 +315,7 @@ class SetupTest {
                         "        weir_vips\n");
     }
 
-    /** Whether a line of keepalived's file is more than a comment. */
+    /** Whether a line of keepalived.conf is neither blank nor a comment. */
     private static boolean isDirective(String line) {
         return !line.isBlank() && !line.strip().startsWith("#");
     }
@@ -333,7 +333,7 @@ class SetupTest {
     }
 
     @Test
-    void targets_have_equal_weights() throws IOException {
+    void the_generated_configuration_gives_all_targets_the_same_weight() throws IOException {
         Proxy proxy = read(Setup.of(
                         single(Protocol.TCP, List.of("80"), "192.0.2.80", "10.0.0.1:1", "10.0.0.2:1", "10.0.0.3:1"),
                         new FirstHost()))
@@ -343,7 +343,7 @@ class SetupTest {
     }
 
     @Test
-    void an_address_already_on_the_host_is_added_at_startup_only_if_an_earlier_setup_added_it() {
+    void a_VIP_that_the_host_already_has_is_added_at_boot_only_if_an_earlier_weir_setup_added_it() {
         Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))
@@ -406,7 +406,7 @@ class SetupTest {
     }
 
     @Test
-    void a_missing_gateway_or_backend_is_reported() {
+    void setup_reports_a_missing_or_unreachable_gateway_and_a_VIP_without_backends_of_its_ip_version() {
         assertThatThrownBy(() -> Setup.of(pair(List.of("192.0.2.10"), List.of()), new FirstHost()))
                 .isInstanceOf(SetupException.class)
                 .hasMessageContaining("10.0.0.1")

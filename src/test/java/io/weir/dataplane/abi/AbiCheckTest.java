@@ -81,7 +81,7 @@ class AbiCheckTest {
     }
 
     @Test
-    void missing_struct_or_field_is_named_in_the_error() {
+    void the_error_for_a_missing_bpf_struct_or_field_contains_its_name() {
         assertThatThrownBy(() -> Layout.of("flaw"))
                 .isInstanceOf(DataplaneException.class)
                 .hasMessageContaining("from another build")
@@ -160,7 +160,7 @@ class AbiCheckTest {
     }
 
     @Test
-    void changed_fields_enums_and_maps_are_all_detected() {
+    void the_abi_check_detects_changed_struct_fields_enums_and_maps() {
         String source = source("weir_abi.bpf.c")
                         .replace("__u64 handshake_resets;", "__u32 handshake_resets; __u32 more;")
                         .replace("__u32 expiry_paused_until;", "__u32 sleeping;")
@@ -184,11 +184,11 @@ class AbiCheckTest {
     }
 
     /**
-     * Versions with the same ABI hash share the pinned maps, so they must agree on the bit of each service flag. The
-     * hash does not cover these flags, so this test checks them.
+     * Weir versions with the same ABI hash reuse each other's pinned BPF maps. So they must use the same bit for each
+     * service flag in those maps. The ABI hash does not cover the flags, so this test checks them instead.
      */
     @Test
-    void released_service_flags_keep_their_bits() {
+    void service_flags_keep_the_bit_values_that_they_had_in_released_versions() {
         assertThat(Stream.of(ServiceOptions.Flag.values()).map(flag -> flag + "=" + flag.bit()))
                 .startsWith(
                         "ROUTES=1",

@@ -44,7 +44,8 @@ class ModeChoiceTest {
     }
 
     /**
-     * A bond without members gets TC. With XDP attached, the kernel would refuse to add members without XDP support.
+     * A bond without members gets TC mode. If XDP were attached to the empty bond, the kernel would later refuse to add
+     * any member whose driver lacks XDP support.
      */
     @Test
     void auto_mode_chooses_xdp_for_a_bond_only_if_it_has_members() {
@@ -76,7 +77,7 @@ class ModeChoiceTest {
     }
 
     @Test
-    void pin_names_escape_the_dots_in_interface_names() {
+    void dots_in_an_interface_name_are_escaped_in_the_file_name_of_a_pinned_bpf_link() {
         LinkName vlan = new LinkName(LinkName.Hook.EGRESS, "eth0.100%");
         assertThat(vlan.fileName()).isEqualTo("tc-egress@eth0%2e100%25");
         assertThat(LinkName.parse(vlan.fileName())).contains(vlan);

@@ -33,7 +33,7 @@ class ExpiryTimerTest {
     }
 
     @Test
-    void permanent_error_is_thrown_without_a_retry() {
+    void a_permanent_error_in_starting_the_timer_is_thrown_without_a_retry() {
         answers.add(Errno.EPERM);
         assertThatThrownBy(this::start)
                 .isInstanceOfSatisfying(
@@ -44,7 +44,7 @@ class ExpiryTimerTest {
     }
 
     @Test
-    void temporary_error_is_thrown_after_the_last_attempt() {
+    void a_temporary_error_in_starting_the_timer_is_thrown_once_the_retries_are_used_up() {
         for (int i = 0; i < 100; i++) {
             answers.add(Errno.ENOMEM);
         }

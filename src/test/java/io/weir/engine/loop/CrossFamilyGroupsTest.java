@@ -93,7 +93,7 @@ class CrossFamilyGroupsTest {
     }
 
     @Test
-    void a_loopback_target_makes_the_data_path_attach_to_lo_only_if_ipv4_ipv6_translation_is_on() {
+    void the_data_path_is_attached_to_lo_for_a_loopback_target_only_with_ipv4_ipv6_translation() {
         rig.links("lo=1 eth0=2");
         rig.tell(new Event.PathsChanged(Map.of()));
         String web = "web: eth0 80 tcp -> 127.0.0.1:8080";

@@ -136,7 +136,7 @@ class EngineTest {
     }
 
     @Test
-    void new_maglev_tables_are_smaller_once_their_bpf_map_is_half_full() {
+    void once_the_bpf_map_for_maglev_tables_is_half_full_new_tables_get_fewer_slots() {
         rig.links("eth0=2");
         String[] proxies = new String[520];
         for (int i = 0; i < proxies.length; i++) {
@@ -179,7 +179,7 @@ class EngineTest {
     }
 
     @Test
-    void an_unneeded_program_is_detached_even_if_attaching_it_had_wrongly_reported_an_error() {
+    void a_program_that_was_attached_despite_a_reported_error_is_detached_when_no_longer_needed() {
         rig.links("eth0=2 eth1=3");
         rig.apply(WEB);
         rig.dataplane.lies = write -> write instanceof Write.Attach;

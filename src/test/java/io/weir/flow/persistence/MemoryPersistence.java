@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
-/** An in-memory persistence table that behaves like the data path's, on the test's clock. */
+/** An in-memory session persistence table. It behaves like the data path's table, but uses the test's clock. */
 public final class MemoryPersistence implements PersistenceTable {
 
     private record Stored(Optional<Endpoint> server, long since, long expires, long changed) {}

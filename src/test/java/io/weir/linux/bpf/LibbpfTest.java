@@ -130,7 +130,7 @@ class LibbpfTest {
     }
 
     @Test
-    void a_program_reads_a_mapped_array_and_its_events_arrive_in_the_ring_buffer() {
+    void a_bpf_program_reads_a_memory_mapped_array_and_its_events_arrive_in_the_ring_buffer() {
         object.load();
         try (BpfMap numbers = object.map("numbers").loaded();
                 BpfMap told = object.map("told").loaded();
@@ -179,7 +179,7 @@ class LibbpfTest {
     }
 
     @Test
-    void a_test_run_returns_the_action_and_the_packet() {
+    void bpf_prog_test_run_returns_the_action_of_the_program_and_the_output_packet() {
         object.load();
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram marked = object.program("marked").loaded();
@@ -209,7 +209,7 @@ class LibbpfTest {
     }
 
     @Test
-    void the_frags_flag_of_an_xdp_program_can_be_removed_before_loading() {
+    void the_xdp_has_frags_flag_of_a_program_can_be_cleared_before_loading() {
         object.close();
         object = BpfObject.open("fixture", BpfObject.withoutFragments(elf));
         object.load();

@@ -59,7 +59,7 @@ class OutageWatchTest {
     }
 
     @Test
-    void a_value_that_outage_detectors_share_is_read_once_per_poll() {
+    void a_value_shared_by_several_outage_detectors_is_read_only_once_per_poll() {
         AtomicInteger readings = new AtomicInteger();
         Supplier<Integer> shared = watch.oncePerPoll(readings::incrementAndGet);
         List<Integer> seen = new ArrayList<>();
@@ -74,7 +74,7 @@ class OutageWatchTest {
     }
 
     @Test
-    void a_problem_that_occurs_briefly_several_times_is_not_reported_as_an_outage() {
+    void repeated_short_problems_do_not_add_up_to_an_outage() {
         at(0);
         source = List::of;
         at(2);

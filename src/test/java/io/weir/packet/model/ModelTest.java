@@ -36,8 +36,8 @@ class ModelTest {
     private static final int HISTORIES = 60;
     private static final int STEPS = 150;
     /**
-     * The maximum simulated duration of one packet sequence, in seconds. The tests use 1,000,000 jiffies per second, so
-     * this limit keeps all time differences below 2^31 jiffies.
+     * The maximum simulated duration of one packet sequence, in seconds. It keeps all time differences below 2^31
+     * jiffies, given that the tests use 1,000,000 jiffies per second.
      */
     private static final double LONGEST_AGE = 2000;
 
@@ -189,8 +189,8 @@ class ModelTest {
     }
 
     /**
-     * Whether BPF_PROG_TEST_RUN accepts the frame. It must fit into a page together with headroom and tailroom, and for
-     * a TC program it must contain at least an IP header.
+     * Whether BPF_PROG_TEST_RUN accepts the frame. The frame, its headroom and its tailroom must fit into one page. For
+     * a TC program, the frame must also contain a complete IP header.
      */
     private static boolean runs(byte[] frame) {
         return frame.length <= LONGEST && frame.length >= 14 + 40;

@@ -28,7 +28,7 @@ final class Translation {
         return frame.bytes();
     }
 
-    /** Changes what a router changes: the MACs and the hop limit. */
+    /** Rewrites the MAC addresses and decrements the TTL or hop limit, as a router does. */
     void route(Way way) {
         frame.put(0, way.next().bytes());
         frame.put(6, way.side().mac().bytes());
@@ -40,7 +40,7 @@ final class Translation {
         }
     }
 
-    /** Decrements the hop limit and clears the MACs, which the kernel then writes. */
+    /** Decrements the hop limit and zeroes the MAC addresses. The kernel's neighbour subsystem fills them in later. */
     void routeToNeighbour() {
         route(new Way(Reason.NONE, Side.LOOPBACK, Mac.NONE));
     }
