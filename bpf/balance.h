@@ -8,8 +8,8 @@
  * that another node of the cluster (a peer) owns. flow/state.h lists all states.
  *
  * Each step works on the per-CPU scratch memory and returns the next step, so a packet skips the steps that it does not
- * need. Nested calls share the BPF stack limit. The steps therefore never call each other, and only this file calls
- * them.
+ * need. Only this file calls the steps. They never call each other, because the stack frames of nested calls must
+ * together fit within the BPF stack limit.
  */
 #ifndef WEIR_BALANCE_H
 #define WEIR_BALANCE_H
@@ -58,8 +58,8 @@ static __always_inline enum step begin_flow(hook_context *context, struct scratc
 }
 
 /*
- * Runs the pipeline from this step, and returns the packet's verdict. At egress only replies are translated. The egress parameter is a
- * compile-time constant, so the egress program contains none of the steps for clients' packets.
+ * Processes a packet, starting at the given step, and returns its verdict. At egress, only replies are translated.
+ * "egress" is a compile-time constant, so the egress program omits the steps for clients' packets.
  */
 static __always_inline int balance_from(hook_context *context, struct scratch *scratch, enum step step, bool egress)
 {
@@ -97,7 +97,7 @@ static __always_inline int balance_from(hook_context *context, struct scratch *s
 	return step == STEP_SEND ? hook_send(context, scratch) : hook_divert(context, scratch, step, egress);
 }
 
-/* Runs the whole pipeline. */
+/* Processes a packet, starting with parsing, and returns its verdict. */
 static __always_inline int balance(hook_context *context, struct scratch *scratch, bool egress)
 {
 	return balance_from(context, scratch, hook_parse(context, scratch, egress), egress);

@@ -32,13 +32,13 @@ static __always_inline bool parse_handshake(hook_context *context, struct packet
 	if (needs_slow_opening(packet->interface, settings) || !parse_plain(context, packet))
 		return false;
 	/*
-	 * A packet that is addressed to a listener is ambiguous if its source port is one that a target uses: it may be
-	 * a client's request or a target's reply. Leave it to balance(), which checks both.
+	 * If a packet to a listener has a source port that a target uses, it could be a client's request or a target's
+	 * reply. Leave such a packet to the slow path, which checks both possibilities.
 	 */
 	return direction == DIRECTION_REPLY || !from_target_port(&packet->key);
 }
 
-/* Returns a target's counters, or NULL if its cached next hop is stale or XDP cannot send the packet there. */
+/* Returns a target's counters, which include its cached next hop. NULL if that hop is stale or unusable from XDP. */
 static __always_inline struct target_counters *reachable_target(const struct packet *packet, __u32 index,
 								const struct settings *settings)
 {
@@ -79,7 +79,7 @@ static __always_inline int send_to_target(hook_context *context, const struct pa
 							send_request(context, packet, entry, counters);
 }
 
-/* Whether a packet still fits the next hop after its flow's tunnel header is added. */
+/* Whether a packet still fits the next hop's MTU after the flow's tunnel header is added. */
 static __always_inline bool fits_with_tunnel(const struct packet *packet, const struct flow *flow,
 					     const struct hop *hop)
 {
@@ -149,7 +149,10 @@ static __always_inline const struct flow_bucket *begin_read(struct unlocked_read
 	return load_after(read->inserts, bucket);
 }
 
-/* Copies the record at entry->id to the entry. Returns false if the fast path cannot continue its handshake. */
+/*
+ * Copies the flow record with the id entry->id from the bucket to "entry". Returns false if the fast path cannot handle
+ * the flow's handshake.
+ */
 static __always_inline bool read_handshake(struct unlocked_read *read, struct flow_entry *entry,
 					   const struct flow_bucket *bucket, const struct settings *settings)
 {
@@ -162,7 +165,7 @@ static __always_inline bool read_handshake(struct unlocked_read *read, struct fl
 }
 
 /*
- * Copies the packet's flow record to the entry. The table must have no other record with the same client address and
+ * Copies the packet's flow record to "entry". Fails if the table has another record with the same client address and
  * port.
  */
 static __always_inline bool read_sole_record(struct unlocked_read *read, struct flow_entry *entry,
@@ -187,8 +190,8 @@ static __always_inline bool read_sole_record(struct unlocked_read *read, struct 
 }
 
 /*
- * Like read_sole_record(), but for a target's reply in full NAT. Only one flow has the reply's destination port, so the
- * client's other records do not matter.
+ * Copies the flow record for a target's reply in full NAT to "entry". The reply's destination port identifies the flow.
+ * So, unlike read_sole_record(), this works even if the client has other records.
  */
 static __always_inline bool read_record_by_port(struct unlocked_read *read, struct flow_entry *entry,
 						const struct packet *packet, const struct settings *settings)
@@ -205,7 +208,7 @@ static __always_inline bool read_record_by_port(struct unlocked_read *read, stru
 	       has_source(&entry->flow, entry->addresses.vip, 4, &packet->key);
 }
 
-/* Writes the entry back, unless another CPU has changed its record since it was read. */
+/* Writes "entry" back to the flow table, unless another CPU has changed the flow record since it was read. */
 static __always_inline bool write_if_unchanged(const struct unlocked_read *read, const struct flow_entry *entry)
 {
 	struct flow_bucket *bucket = read->bucket;
@@ -292,7 +295,9 @@ __noinline int forward_ack(hook_context *context, struct flow_entry *entry)
 	count_handshake(counters, flow_proxy(&entry->flow), entry->flow.target, HANDSHAKE_COMPLETED);
 	account_confirmed(entry, false, handshake_us, settings);
 	if (settings->flags & SETTINGS_TOTALS) {
-		/* The flush creates the flow's element in the map "totals". The slow path does the same. */
+		/*
+		 * The purpose of this flush is to create the flow's element in the map "totals", as in the slow path.
+		 */
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);
 		totals_count(entry->id, &read.bucket->flows[way_of(entry->id)], DIRECTION_FORWARD, packet.bytes);
 	}

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Counts the frames that XDP redirected and the outgoing NIC did not accept. The kernel drops them after the program
- * has returned, and reports that only to tracepoints. If a NIC accepts no XDP frames at all, later packets for it are
- * sent by TC instead.
+ * Counts the redirected XDP frames that the outgoing NIC did not accept. The kernel drops these frames after the XDP
+ * program has returned, so only tracepoints can see the drops. If a NIC accepts no XDP frames at all, the TC program
+ * sends later packets to that NIC instead.
  */
 #include <linux/bpf.h>
 #include <asm-generic/errno.h>
@@ -30,7 +30,8 @@ static __always_inline __u32 ifindex_of(__u64 device)
 }
 
 /*
- * Whether a device is in our network namespace. Tracepoints fire for all namespaces, whose interface indices overlap.
+ * Whether a device is in our network namespace. Tracepoints fire for devices in all namespaces, so the interface index
+ * alone does not identify a device.
  */
 static __always_inline bool is_in_our_namespace(__u64 device, const struct settings *config)
 {

@@ -14,7 +14,7 @@ static __always_inline bool is_standby(__u32 interface, const struct settings *s
 	return is_special_in(settings, interface) && interface_has(interface, LINK_STANDBY);
 }
 
-/* Runs the fast path. It is not inlined, so that its stack frame does not add to that of the slow path, balance(). */
+/* Runs the fast path. Not inlined, so that its stack usage is not added to that of the slow path, balance(). */
 __noinline int try_fast_path(struct xdp_md *context, bool may_be_partial, __u32 skip)
 {
 	const struct settings *settings = settings_find();
@@ -41,7 +41,7 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 	scratch = scratch_find();
 	if (!scratch)
 		return XDP_PASS;
-	if (verdict == FAST_TRACE) { /* tracing is on: start a trace, then run the fast path again */
+	if (verdict == FAST_TRACE) { /* packet tracing is enabled: start a trace, then rerun the fast path */
 		is_traced = trace_begin(context, scratch, TRACE_XDP);
 		verdict = try_fast_path(context, may_be_partial, SKIP_TRACE);
 	}
@@ -63,7 +63,7 @@ static __always_inline int xdp_main(struct xdp_md *context, bool may_be_partial)
 
 		verdict = balance_from(context, scratch, step, false);
 	}
-	if (is_traced && verdict != XDP_PASS) /* passed packets are traced at TC */
+	if (is_traced && verdict != XDP_PASS) /* after XDP_PASS, the TC program traces the packet */
 		trace_end(context, scratch, verdict == XDP_DROP ? TRACE_DROPPED : TRACE_SENT);
 	return verdict;
 }
@@ -86,9 +86,9 @@ int weir_xdp_local(struct xdp_md *context)
 }
 
 /*
- * The variant of weir_xdp_local() for generic XDP. It does not declare multi-buffer support ("xdp.frags"). If it did,
- * the kernel would copy each packet and lose the offset of its Ethernet header (seen in Linux 6.18). The TC program
- * would then not find that header.
+ * The variant of weir_xdp_local() for generic XDP. It must not declare multi-buffer support ("xdp.frags"). With that
+ * declaration, the kernel copies each packet and loses the offset of the Ethernet header, which the TC program needs
+ * (seen in Linux 6.18).
  */
 SEC("xdp")
 int weir_xdp_generic(struct xdp_md *context)

@@ -24,22 +24,22 @@ WEIR_ASSERT_SIZE(struct service_key, 24);
  * The LPM trie key for an aligned block of a listener's ports. Any port range can be split into at most 30 such blocks.
  */
 struct range_key {
-	__u32 prefix_length; /* RANGE_BITS + the length of the port's prefix */
+	__u32 prefix_length; /* RANGE_BITS plus the number of leading port bits that must match */
 	struct service_key listener;
 };
 WEIR_ASSERT_SIZE(struct range_key, 28);
 #define RANGE_BITS 176 /* the number of bits before the port in struct service_key */
 
 /*
- * Bits of service.flags and route.flags. A new flag does not change the ABI hash, so an upgraded Weir reuses the maps
- * that the older version wrote. Therefore append new flags, never reuse a bit, and let an unset flag mean the previous
+ * Bits of service.flags and route.flags. After an upgrade that only adds flags, Weir keeps using the maps that the
+ * older version wrote. So add new flags at the end, never reuse a bit, and make an unset flag mean the previous
  * behavior.
  */
 enum service_flag {
 	SERVICE_ROUTES = 1,	/* the listener has routes that select a target group by the client's address */
 	SERVICE_PERSISTENT = 2, /* the client's address alone chooses the target */
 	SERVICE_HAS_VIP = 4,	/* the listener has a VIP, and so can continue connections that began on another node */
-	SERVICE_SAME_PORT = 8,	/* multi-port listener: a target without a port gets the port that the client used */
+	SERVICE_SAME_PORT = 8,	/* the listener has several ports; a target without a port uses the client's choice */
 	SERVICE_REJECT = 16,	/* :when-no-target :reject */
 	SERVICE_SNI = 32,	/* the listener is for TCP and has SNI routes */
 	SERVICE_REJECT_UNNAMED = 64, /* :when-no-name :reject, which rejects a client that sends no SNI name */
@@ -83,11 +83,11 @@ struct service {
 WEIR_ASSERT_SIZE(struct service, 96);
 
 /*
- * The key of a route that selects a target group by the client's address. All proxies and both address families share
- * one trie, so the key begins with a scope: proxy * 2, plus 1 for IPv6.
+ * The LPM trie key of a route that selects a target group by the client's address. All proxies and both address
+ * families share one trie. The field "scope" keeps them apart: it is the proxy's ID * 2, plus 1 for IPv6.
  */
 struct route_key {
-	__u32 prefix_length; /* 32 bits of scope + the length of the source prefix */
+	__u32 prefix_length; /* 32 (all of "scope") plus the prefix length of "source" */
 	__be32 scope;
 	__be32 source[4];
 };
@@ -100,8 +100,8 @@ struct route {
 WEIR_ASSERT_SIZE(struct route, 8);
 
 /*
- * A Maglev table, as a slice of the map "slots". In the map "groups", group g has its IPv4 table at index 2 * g, and
- * its IPv6 table at the next index.
+ * The location of a Maglev table within the array map "slots". In the map "groups", the IPv4 table of target group g is
+ * described at index 2 * g, and its IPv6 table at index 2 * g + 1.
  */
 struct group {
 	__u32 offset;
@@ -113,10 +113,10 @@ WEIR_ASSERT_SIZE(struct group, 8);
 
 /* The per-CPU buffer in which an RST or an ICMP error is built, see output/reject.h. */
 struct answer {
-	__u64 full_at; /* rate limit for ICMP errors: when the token bucket will be full again, see select/limit.h */
+	__u64 full_at; /* when the token bucket that limits ICMP errors will be full again, see select/limit.h */
 	/*
-	 * The IP packet, at most 1,280 bytes. The code bounds the length for the verifier with the bit mask
-	 * ANSWER_LENGTHS - 1, so the array must have room for any length that the mask allows.
+	 * The IP packet, at most 1,280 bytes. The array is larger to satisfy the verifier, which knows only that a
+	 * length has been masked with ANSWER_LENGTHS - 1.
 	 */
 	__u8 packet[ANSWER_LENGTHS + 120];
 };
@@ -126,8 +126,8 @@ WEIR_ASSERT_SIZE(struct answer, 2176);
  * The bits of the port filter, a bitmap of the ports that Weir uses. Weir handles a packet only if it goes to a
  * listener's port or comes from a target's port. Other packets need no further map lookups.
  *
- * Each port has four bits, in word port / 16, starting at bit 4 * (port % 16). A target that is configured without a
- * port sets the bits of port 0.
+ * Each port has four bits. They start at bit 4 * (port % 16) of the word with the index port / 16. A target that is
+ * configured without a port sets the bits of port 0.
  */
 enum port_bit {
 	PORT_LISTENER_TCP = 1,

@@ -3,7 +3,7 @@
  * Chooses the position ("way") in a bucket of the flow table for a new record. In order of preference:
  * 1. a free position
  * 2. the least recently used half-open flow, which is evicted
- * 3. a flow in FLOW_GUEST (it was validated while the table was full), which is evicted
+ * 3. a FLOW_GUEST flow (a real connection that stayed half open because the table was full), which is evicted
  *
  * Confirmed flows and replicas of peers' flows are never evicted. The position is chosen without the bucket's lock, and
  * checked again under the lock.
@@ -15,7 +15,7 @@
 
 /* Special values of flow_bucket.lru_stamp. A free position has the stamp 0. */
 #define LRU_MAX 0x7ffe
-#define LRU_GUEST 0x8000 /* set for FLOW_GUEST (validated) flows, so that half-open flows are evicted first */
+#define LRU_GUEST 0x8000 /* flag for FLOW_GUEST records, so that other half-open flows are evicted first */
 #define LRU_NEVER 0xffff
 
 /* Marks the record at position "way" as the most recently used. The caller must hold the bucket's lock. */
@@ -55,8 +55,8 @@ static __always_inline void lru_rescale(struct flow_bucket *bucket)
 }
 
 /*
- * Returns the position of the least recently used record, or -1 if nothing can be evicted. If needs_pair is set,
- * returns the first position of the least recently used pair, as an IPv6 flow needs two positions.
+ * Returns the position of the bucket's least recently used record, or -1 if nothing can be evicted. An IPv6 flow needs
+ * two adjacent positions. With needs_pair, the result is therefore the start of the least recently used pair.
  */
 static __always_inline int lru_victim(const struct flow_bucket *bucket, bool needs_pair)
 {
@@ -81,9 +81,8 @@ static __always_inline bool is_free(const struct flow_bucket *bucket, __u64 way,
 }
 
 /*
- * Chooses the position in the bucket for a new record. Lookups first try the position that the hash selects, and then
- * its neighbour. So this function uses one of those two positions if it is free. If both are taken, returns the least
- * recently used position.
+ * Chooses the position in the bucket for a new record. Prefers the position that the hash selects, or its neighbour,
+ * because lookups try those two first. If both are taken, returns the least recently used position.
  */
 static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, const struct flow_entry *entry)
 {
@@ -96,7 +95,7 @@ static __always_inline int bucket_choose_way(const struct flow_bucket *bucket, c
 	return is_free(bucket, way, family) ? (int)way : lru_victim(bucket, family == FAMILY_V6);
 }
 
-/* A position for a new record. It becomes stale when another CPU inserts a record, which changes bucket->inserts. */
+/* A position chosen for a new record. It is valid only while the bucket's insert count still equals "inserts". */
 struct vacancy {
 	__u32 id;
 	__u32 inserts;
@@ -147,9 +146,9 @@ static __always_inline void bucket_free(struct flow_bucket *bucket, __u64 way)
 }
 
 /*
- * Stores a record at a free position. The caller must hold the bucket's lock. The first 8 bytes, which make the record
- * visible, are written after the rest of the record. bucket->inserts is incremented last. Otherwise another CPU could
- * see the new count while the position still looks free, and would overwrite this record.
+ * Stores a record at a free position. The caller must hold the bucket's lock. The order of the writes matters. The
+ * record's first 8 bytes make it visible, so they are written after the rest. bucket->inserts is incremented last, or
+ * another CPU could read the new count, still see the position as free, and overwrite the record.
  */
 static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
 {

@@ -21,7 +21,7 @@
 
 #define SLOT_BITS 4
 #define NO_SLOT -1
-#define PORT_VACANT (PORT_RESERVED - 1) /* the flow id of a vacant slot; no flow has this id */
+#define PORT_VACANT (PORT_RESERVED - 1) /* a flow id that no flow has; it marks a slot as vacant */
 
 union slot_word {
 	struct port_slot slot;
@@ -67,8 +67,8 @@ static __always_inline struct port_key port_key_of(const struct flow *flow)
 }
 
 /*
- * Whether a flow has the key's target and source port. The caller compares the source address, because that needs a map
- * lookup.
+ * Whether a flow matches the key's target and source port. The source address is left for the caller to compare,
+ * because reading it takes a map lookup.
  */
 static __always_inline bool has_ports(const struct flow *flow, const struct port_key *key)
 {
@@ -76,13 +76,13 @@ static __always_inline bool has_ports(const struct flow *flow, const struct port
 			   (flow->source_port ^ key->source_port) | (flow->protocol ^ key->protocol) |
 			   (translated_family(flow) ^ key->family);
 
-	barrier_var(difference); /* compile the test as one branch; more branches mean more verifier work */
+	barrier_var(difference); /* forces a single branch; one branch per field would cost more verifier work */
 	return !difference;
 }
 
 /*
- * Whether the packet's destination (in key) is the flow's source NAT address, as it is in a target's reply. vip is the
- * flow's VIP, and words is the VIP's length in 32-bit words.
+ * Whether the destination in "key" is the flow's source NAT address, as it is for a target's reply. "vip" is the flow's
+ * VIP, and "words" is the VIP's length in 32-bit words.
  */
 static __always_inline bool has_source(const struct flow *flow, const __be32 *vip, int words,
 				       const struct flow_key *key)
@@ -201,9 +201,9 @@ __noinline int port_search(struct port_key *key)
 #define TIME_WAIT_SECONDS 120 /* TIME-WAIT lasts 60 s on Linux and the BSDs, and 120 s on Windows */
 
 /*
- * Returns the current time in ticks of TIME_WAIT_TICK_SECONDS. The low bits of port_slot.rest store the start of
- * TIME-WAIT in this unit. The clock wraps after about two hours, so a long-unused port may briefly appear to be in
- * TIME-WAIT again.
+ * Returns the current time in units of TIME_WAIT_TICK_SECONDS. A slot stores this value in the low bits of its field
+ * "rest" when its port enters TIME-WAIT. The value wraps after about two hours, so a long-unused port may briefly
+ * appear to be in TIME-WAIT again.
  */
 static __always_inline __u32 time_wait_clock(const struct settings *settings)
 {
@@ -223,7 +223,7 @@ enum slot_use {
 	SLOT_TAKEN,
 };
 
-/* Classifies a slot. It is a global function, so that the verifier checks it once and not for each slot. */
+/* Returns whether a slot is vacant, taken or in TIME-WAIT. Not inlined, so that the verifier checks it only once. */
 __noinline enum slot_use slot_use(__u64 word)
 {
 	const struct settings *settings = settings_find();
@@ -235,9 +235,8 @@ __noinline enum slot_use slot_use(__u64 word)
 }
 
 /*
- * Finds a vacant slot in the set, starting at position "home". Some vacant slots still record that their last
- * connection is in TIME-WAIT on the target. Reusing one loses that record, so it is chosen only if no other slot is
- * vacant.
+ * Finds a vacant slot in the set, starting at position "home". A vacant slot may still record that its last port is in
+ * TIME-WAIT on the target. Reusing the slot would erase this information, so such slots are the last choice.
  */
 static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 {
@@ -258,8 +257,8 @@ static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 }
 
 /*
- * Reserves the slot at a position, and returns that position. Returns NO_SLOT if the slot no longer equals "before", or
- * if the set's counter no longer equals "reservations".
+ * Reserves the slot at a position, and returns the position. "before" and "reservations" are the values of the slot and
+ * of the set's counter that the caller has read. Returns NO_SLOT if another CPU has changed either since then.
  */
 static __always_inline int slot_reserve(struct port_set *set, __u32 position, union slot_word before, __be16 port,
 					__u32 reservations)
@@ -293,7 +292,7 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 
 	if (!key || !set)
 		return NO_SLOT;
-	/* Read the counter atomically, so that no CPU architecture reorders the read after the search. */
+	/* This compare-and-swap only reads the counter. A plain load could be reordered to after the search. */
 	reservations = __sync_val_compare_and_swap(&set->reservations, 0, 0);
 	position = port_search(key);
 	if (position < 0)
@@ -307,9 +306,9 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 }
 
 /*
- * The fast path's version of port_reserve(). It compares only the slots' port numbers, and not their flows' addresses.
- * So it gives up and returns NO_SLOT if several slots of the set have this port, or if the one slot that has it is not
- * SLOT_VACANT.
+ * The fast path's version of port_reserve(). It compares only the port numbers in the slots, and not the addresses of
+ * their flows. It therefore succeeds only if no slot of the set has this port, or if the only slot with this port is
+ * vacant. Otherwise it returns NO_SLOT.
  */
 static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home, __be16 port)
 {
@@ -319,7 +318,10 @@ static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home,
 
 	reservations = READ_ONCE(set->reservations);
 	set = load_after(reservations, set);
-	/* The low byte of "found" sums the indexes of the slots with this port, and the next byte counts those slots. */
+	/*
+	 * Find the slots with this port without branching. Each match adds 0x100 plus its slot index to "found". So the
+	 * second byte of "found" is the number of matches, and the low byte is the index if there is only one match.
+	 */
 #pragma unroll
 	for (int i = 0; i < PORT_SLOTS; i++)
 		found += (0x100 + i) & same_port_mask(&set->slots[i], port);

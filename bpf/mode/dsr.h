@@ -4,8 +4,8 @@
  * addressed to its MAC or through a tunnel, and replies to the client directly. So a connection's state is derived from
  * the client's packets alone:
  *
- * - The ACK that follows the SYN confirms the flow, which is then no longer half-open. If no SYN was seen, the flow is
- *   confirmed as in UDP: by any packet that arrives at least a second after the first.
+ * - The ACK that follows the SYN confirms the flow, which is then no longer half open. If no SYN was seen, any packet
+ *   that arrives at least a second after the first one confirms the flow, as in UDP.
  * - The client's FIN closes the flow. The flow's record stays, because the target may still be sending.
  * - The client's RST is handled as in nat.h.
  *
@@ -44,9 +44,9 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * Give the flow a translated source address, but leave its translated source port 0. No real reply has this
-	 * combination, so lookups in the reply direction never find a DSR flow. So two DSR flows never conflict, even
-	 * if they lead from the same client port to the same target through different VIPs.
+	 * Keep DSR flows out of lookups in the reply direction. To do so, set a NAT source address but leave the NAT
+	 * source port 0, which no real reply can match. Otherwise two flows from the same client port to the same
+	 * target, through different VIPs, would conflict.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* replies bypass this host, so don't blame the target for a timeout */
@@ -64,7 +64,7 @@ static __always_inline bool dsr_follows_syn(hook_context *context, const struct 
 	       bpf_ntohl(tcp->seq) - flow->acknowledgment < FIRST_WINDOW;
 }
 
-/* Applies a client's TCP packet to its half-open flow, and returns whether it confirms the flow. */
+/* Updates a half-open flow when a TCP packet from its client arrives. Returns whether the flow is now established. */
 static __always_inline bool dsr_request_confirms(hook_context *context, const struct packet *packet,
 						 struct flow_entry *entry, const struct settings *settings)
 {
@@ -114,8 +114,8 @@ static __always_inline const __be32 *tunnel_source(const struct rewrite *rewrite
 }
 
 /*
- * Decrements the TTL, adds the tunnel header if there is one, and writes the next hop's MACs. This is the counterpart
- * of rewrite_packet() for direct server return.
+ * Prepares a packet for direct server return, in place of rewrite_packet(). Decrements the TTL, adds the tunnel header
+ * if the flow uses a tunnel, and writes the MAC addresses for the next hop.
  */
 static __always_inline bool dsr_forward(hook_context *context, const struct packet *packet,
 					const struct rewrite *rewrite, const struct hop *hop)
@@ -131,8 +131,8 @@ static __always_inline bool dsr_forward(hook_context *context, const struct pack
 		if (!source)
 			return false;
 		/*
-		 * Both calls do the same. The first handles IPv4 in IPv4 and IPv6 in IPv6. Its tunnel argument is a
-		 * constant, so the compiler can omit the code for other tunnel types.
+		 * Both branches have the same effect. The first is a faster special case for IPv4 in IPv4 and IPv6 in
+		 * IPv6: its tunnel argument is a constant, so the compiler omits the code for other tunnel types.
 		 */
 		if (!(rewrite->tunnel.family == same_family.family && !rewrite->tunnel.port ?
 			      tunnel_wrap(context, packet, same_family, source, rewrite->destination.address) :

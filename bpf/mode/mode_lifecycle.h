@@ -13,8 +13,8 @@
 #include "mode/splice.h"
 
 /*
- * Whether the fast path can continue this flow's handshake. Its SYN-ACK and ACK must need no changes besides addresses
- * and ports, and nothing unusual may have happened since the SYN.
+ * Whether the fast path can continue this flow's handshake. The SYN-ACK and the ACK must need no rewriting besides
+ * addresses and ports. Also, no special event may have been recorded in flow->answered since the SYN.
  */
 static __always_inline bool mode_has_plain_handshake(const struct flow *flow)
 {
@@ -31,7 +31,7 @@ static __always_inline bool mode_is_plain_listener(const struct service *service
 
 /*
  * Whether the fast path can handle this listener's SYNs. The fast path can only choose a target and a source port, and
- * create a flow record. The supported flags are listed, so that a listener with a new flag takes the slow path.
+ * create a flow record. The mask lists the supported flags, so any flag that is added later selects the slow path.
  */
 static __always_inline bool mode_has_fast_syn(const struct service *service)
 {
@@ -41,7 +41,10 @@ static __always_inline bool mode_has_fast_syn(const struct service *service)
 				    SERVICE_STORED | SERVICE_ACCESS | SERVICE_PER_DATAGRAM | SERVICE_LOCAL_CLIENTS));
 }
 
-/* Whether a listener with these flags can reach a target. Only tunnels and :cross-family reach the other family. */
+/*
+ * Whether a listener with these flags can send a client's packets to this target. A target of the other address family
+ * needs a tunnel or :cross-family.
+ */
 static __always_inline bool mode_reaches(__u32 flags, const struct target *target, __u8 family)
 {
 	return target &&
@@ -55,7 +58,8 @@ static __always_inline bool mode_can_answer(__u32 flags, const struct target *ta
 }
 
 /*
- * Initializes a new flow's mode to MODE_NAT, which mode_choose() may change later. Records a FIN in the first packet.
+ * Initializes a new flow with the mode MODE_NAT, which mode_choose() may change later. If the flow's first packet has
+ * the FIN flag, this is recorded in the flow.
  */
 static __always_inline void mode_begin(hook_context *context, const struct packet *packet, struct flow_entry *entry)
 {
@@ -69,8 +73,8 @@ static __always_inline void mode_begin(hook_context *context, const struct packe
 }
 
 /*
- * The fast path's version of mode_choose(), for a target on another host and a listener with mode_has_fast_syn().
- * Returns false if the flow cannot use the listener's mode.
+ * Sets a new flow's forwarding mode in the fast path; mode_choose() does this in the slow path. The target must be on
+ * another host, and the listener must satisfy mode_has_fast_syn(). Returns false if the flow cannot use the mode.
  */
 static __always_inline bool mode_choose_fast(hook_context *context, const struct packet *packet,
 					     struct flow_entry *entry, const struct service *service,
@@ -113,7 +117,8 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 	}
 	/*
 	 * A connection that was adopted mid-stream (this node never saw its SYN) cannot use full NAT or the PROXY
-	 * protocol. This node knows neither the translated source port nor whether the target got the PROXY header.
+	 * protocol. The reason is that this node knows neither its translated source port nor whether the target got
+	 * the PROXY header.
 	 */
 	if (is_in(PICKED_UP, flow->state) && (is_full_nat(flow) || flags & (SERVICE_PROXY_V1 | SERVICE_PROXY_V2)))
 		return is_expiry_paused(settings, jiffies()) ? REASON_FLOW_PENDING : REASON_CONNECTION_UNKNOWN;
@@ -121,9 +126,9 @@ __noinline enum reason mode_choose(hook_context *context, struct scratch *scratc
 }
 
 /*
- * Whether a client's packet is the RST that answers a SYN challenge. The challenge is an ACK with a secret number,
- * which tests whether the SYN's source address is forged (flow/syn_challenge.h). A correct RST marks the address as
- * verified.
+ * Whether a client's packet is a valid answer to a SYN challenge (flow/syn_challenge.h). To test whether a SYN's source
+ * address is forged, Weir replies with an ACK that has a secret number. A real client answers with a matching RST, and
+ * this function then marks its address as verified.
  */
 __noinline bool mode_accepts_proof(hook_context *context, struct packet *packet)
 {
@@ -135,8 +140,8 @@ __noinline bool mode_accepts_proof(hook_context *context, struct packet *packet)
 }
 
 /*
- * Whether this flow's SYN is sent to another target if the first target refuses it. Always false for an SNI-routed
- * (spliced) flow: there, the code that proxies the handshake does its own retries.
+ * Whether this flow's SYN is resent to another target if the first target refuses it. Always false for an SNI-routed
+ * (spliced) flow, because the SNI handshake proxy does its own retries.
  */
 static __always_inline bool mode_may_repeat_syn(const struct flow *flow)
 {
@@ -150,8 +155,8 @@ static __always_inline bool mode_translates_source(const struct flow *flow)
 }
 
 /*
- * Chooses and reserves a source address and port for the new flow in scratch->entry. Returns the reserved slot's
- * position, to be passed to port_publish(), or a negative number on failure.
+ * Chooses a NAT source address and port for the new flow in scratch->entry, and reserves them in the port index.
+ * Returns the position in the index, which the caller passes to port_publish(), or a negative number on failure.
  */
 static __always_inline int mode_reserve_source(hook_context *context, struct scratch *scratch,
 					       const struct settings *settings)
@@ -162,8 +167,8 @@ static __always_inline int mode_reserve_source(hook_context *context, struct scr
 }
 
 /*
- * Gives a full-NAT flow a random source port, without checking that the port is free. The port is set to 0 if the
- * random number is not an allowed source port.
+ * Gives a full NAT flow a random source port, without checking that the port is free. Sets the port to 0 if the random
+ * choice falls outside the allowed range.
  */
 static __always_inline void mode_guess_source(struct flow_entry *entry, const struct settings *settings)
 {
@@ -198,9 +203,9 @@ static __always_inline bool mode_is_guarded(const struct flow *flow)
 }
 
 /*
- * Whether a client's packet on this established flow could open a new connection at the target, which would lack a
- * PROXY header. Such a packet is replaced with a probe: an empty SYN-ACK that tests whether the target still has the
- * old connection. See mode/proxy_guard.h.
+ * Whether a client's packet on this established flow must be replaced with a probe (see mode/proxy_guard.h). This is
+ * necessary if forwarding the packet could make the target accept a new connection that has no PROXY header. The probe
+ * is an empty SYN-ACK that tests whether the target still has the old connection.
  */
 static __always_inline bool mode_confirmed_needs_probe(hook_context *context, struct packet *packet, struct flow *flow)
 {
@@ -208,8 +213,9 @@ static __always_inline bool mode_confirmed_needs_probe(hook_context *context, st
 }
 
 /*
- * Whether a client's packet could open a connection without a PROXY header at the target, and so must be replaced with
- * a probe (mode/proxy_guard.h). The flow in scratch->entry is half open, or is a replica of a peer's flow.
+ * Whether a client's packet must be replaced with a probe (see mode/proxy_guard.h). This is necessary if forwarding the
+ * packet could make the target accept a connection that has no PROXY header. The flow in scratch->entry must be half
+ * open or replicated from a peer.
  */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {
@@ -231,8 +237,8 @@ static __always_inline bool mode_holds_segments(const struct flow *flow)
 }
 
 /*
- * Whether a flow can serve only one connection, because it has a translated source port or a PROXY header. The next
- * connection from the same client port then needs a new flow.
+ * Whether a new connection from the same client port must get a new flow record instead of reusing this one. This is
+ * the case if the flow has a translated source port (full NAT) or a PROXY header.
  */
 static __always_inline bool mode_is_single_use(const struct flow *flow)
 {
@@ -248,8 +254,8 @@ static __always_inline bool mode_reopens(const struct flow *flow, const struct s
 }
 
 /*
- * Whether a packet retransmits the first packet of the existing half-open flow "opened". "flow" is the new flow that
- * would be created from the packet.
+ * Whether a packet is a retransmission of the packet that opened a half-open flow. "opened" is that existing flow, and
+ * "flow" is the new flow that the packet would otherwise create.
  */
 static __always_inline bool mode_repeats(const struct flow *opened, const struct flow *flow)
 {
@@ -260,9 +266,9 @@ static __always_inline bool mode_repeats(const struct flow *opened, const struct
 }
 
 /*
- * Whether a client's packet on a half-open flow must be dropped to protect another client. Full NAT reuses source
- * ports. Until the target sends a SYN-ACK, it may still have another client's old connection on this flow's port, and
- * the packet could reach that connection.
+ * Whether a client's packet on a half-open flow must be dropped because it could reach another client's connection.
+ * Full NAT reuses source ports, so the target may still have an old connection on this flow's port. Only the target's
+ * SYN-ACK rules that out.
  */
 static __always_inline bool mode_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
@@ -278,7 +284,7 @@ static __always_inline bool mode_completes_handshake(hook_context *context, cons
 	return flow->state == FLOW_SYN_RECEIVED && acknowledges_syn_ack(context, packet, flow);
 }
 
-/* Updates a half-open flow for a packet from its client, and returns whether the flow is now established. */
+/* Updates a half-open flow when a packet from its client arrives. Returns whether the flow is now established. */
 static __always_inline bool mode_request_confirms(hook_context *context, const struct packet *packet,
 						  struct flow_entry *entry, const struct settings *settings)
 {
@@ -309,9 +315,9 @@ static __always_inline bool mode_reply_confirms(hook_context *context, const str
 }
 
 /*
- * Whether a target's packet acknowledges the client's FIN. Together with the target's own FIN, this ACK shows that the
- * target has closed the connection. The client's next SYN may then replace the flow at once. Always false for an
- * SNI-routed (spliced) flow, because only a completed handshake may replace such a flow.
+ * Whether a target's packet acknowledges the client's FIN. If the target has sent its own FIN too, it has closed the
+ * connection, and the client's next SYN may replace the flow at once. For an SNI-routed (spliced) flow, the result is
+ * always false, because such a flow may be replaced only after a complete handshake.
  */
 static __always_inline bool mode_acknowledges_fin(hook_context *context, const struct packet *packet,
 						  const struct flow *flow)

@@ -24,8 +24,8 @@ static __always_inline struct check *check_find(__be16 own_port, __be16 port)
 
 /*
  * Returns whether a packet belongs to this health check. The check's map entry is kept after its socket closes, so that
- * the connection's last packets are still translated. Another connection may then reuse the source port. Its SYN has a
- * different sequence number, and marks the check as ended.
+ * the connection's last packets are still translated. Another connection may reuse the source port meanwhile. So a SYN
+ * with a different sequence number marks the check as ended.
  */
 static __always_inline bool check_owns(hook_context *context, const struct packet *packet, struct check *check)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Verifies and computes the checksum of a whole packet at the TC hook. These functions borrow the per-CPU buffer for
- * RSTs and ICMP errors (struct answer) as temporary storage.
+ * Verifies and computes the checksum of a whole packet at the TC hook. For temporary storage, these functions use
+ * struct answer, the per-CPU buffer in which RSTs and ICMP errors are normally built.
  */
 #ifndef WEIR_OUTPUT_VALID_CHECKSUM_H
 #define WEIR_OUTPUT_VALID_CHECKSUM_H
@@ -34,9 +34,9 @@ __noinline int bytes_sum(hook_context *context, __u32 from, __u32 length)
 }
 
 /*
- * Whether a segment's TCP checksum is valid. This must be checked before its bytes are copied, because the copy gets a
- * new checksum that would hide any corruption from the target. The check is skipped for fragments, for checksums that
- * the NIC has verified, and for partial checksums (checksum offload).
+ * Whether a segment's TCP checksum is valid. Check this before copying the payload into a new segment. The new segment
+ * gets a fresh checksum, which would hide any corruption from the target. The check is skipped for fragments, for
+ * checksums that the NIC has verified, and for partial checksums (checksum offload).
  */
 __noinline bool has_valid_checksum(hook_context *context, struct packet *packet)
 {

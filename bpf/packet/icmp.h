@@ -44,7 +44,10 @@ static __always_inline enum reason parse_quoted_ipv4(hook_context *context, stru
 	return REASON_NONE;
 }
 
-/* Advances *transport past the extension headers of a quoted packet. Returns the next protocol, or a negated enum reason. */
+/*
+ * Advances *transport past the IPv6 extension headers of the packet that an ICMP error quotes. Returns the next
+ * protocol, or a negated enum reason on failure.
+ */
 static __always_inline int skip_quoted_extensions(hook_context *context, __u16 *transport, int next)
 {
 	for (int i = 0; i < EXTENSION_HEADERS; i++) {
@@ -164,7 +167,7 @@ static __always_inline int quote_rewrite(hook_context *context, const struct pac
 {
 	__u32 header_delta = rewrite_port_delta(rewrite) + mode_delta;
 	__u32 transport_delta = rewrite_address_delta(rewrite) + header_delta;
-	/* In a quoted IPv4 header, the updated header checksum cancels out the change of the addresses. */
+	/* For IPv4, new addresses do not affect the ICMP checksum: the quoted IP header's own checksum offsets them. */
 	__u32 delta = packet->family == FAMILY_V6 ? transport_delta : header_delta;
 
 	if (!rewrite_network(context, packet->family, quote->network, &rewrite->destination, &rewrite->source, false) ||

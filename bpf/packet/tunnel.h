@@ -38,7 +38,7 @@ static __always_inline bool tunnel_inherit(hook_context *context, const struct p
 	outer->label = tunnel_entropy(address_word(packet->key.source), packet->key.source_port);
 	/*
 	 * Mix the flow's hash into the outer IP ID. Two clients may use the same inner ID, and their packets get the
-	 * same outer addresses. With a plain copy of the ID, the target could mix up their fragments.
+	 * same outer addresses. If the inner ID were just copied, the target could mix up the two clients' fragments.
 	 */
 	outer->identification = outer->label + inner->id + inner->frag_off;
 	return true;

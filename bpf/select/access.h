@@ -6,8 +6,8 @@
 #include "packet/packet.h"
 
 /*
- * Whether the listener's access list refuses the client. Every list has a catch-all prefix for each address family, so
- * the lookup finds nothing only while the list is being removed. The client is refused in that case.
+ * Whether the listener's access list refuses the client. The client is also refused if the lookup finds nothing. That
+ * happens only while the list is being removed, because every list has a catch-all prefix for each address family.
  */
 __noinline bool is_denied(struct packet *packet, struct service *service)
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* Filters out packets that cannot be ours, and finds the listener for a client's packet. */
+/* Quickly rules out packets that are not for the load balancer, and finds the listener for a client's packet. */
 #ifndef WEIR_SELECT_LISTENER_H
 #define WEIR_SELECT_LISTENER_H
 
 #include "packet/interface.h"
 
-/* The enum port_bit flags of a port. */
+/* Returns the flags (enum port_bit) that are set for a port number. */
 static __always_inline __u32 port_bits(__be16 port)
 {
 	__u32 number = bpf_ntohs(port);
@@ -50,8 +50,8 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 }
 
 /*
- * Whether a packet may be addressed to one of the source addresses that full NAT uses towards targets. Despite its
- * name, cannot_be_vip() covers these addresses too.
+ * Whether a packet's destination may be a source address that full NAT uses towards targets. The filter behind
+ * cannot_be_vip() contains these source addresses as well as the VIPs.
  */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
@@ -66,7 +66,7 @@ static __always_inline bool may_be_in_range(__be16 port)
 	return settings && settings->ranges >> (bpf_ntohs(port) >> 10) & 1;
 }
 
-/* Returns a port's bit in settings.datagram_ports. */
+/* Returns the bit that stands for this port in the 64-bit mask settings.datagram_ports. */
 static __always_inline __u64 datagram_port_bit(__be16 port)
 {
 	return 1ULL << bpf_ntohs(port) % 64;
@@ -80,8 +80,8 @@ static __always_inline bool has_retiring_links(void)
 }
 
 /*
- * Returns the index of a listener's nth source address in this family, wrapping around after the last. Returns
- * SOURCE_NONE if the listener has no :source-addresses in the family.
+ * Returns the listener's nth source address of this address family, as an index into the map "sources". n wraps around.
+ * Returns SOURCE_NONE if the listener has no :source-addresses of this family.
  */
 static __always_inline __u8 nth_source(const struct service *service, __u8 family, __u32 n)
 {
@@ -109,10 +109,10 @@ static __always_inline const struct service *listener_at(const __be32 *address, 
 /*
  * Whether a packet is addressed to this host. Normally its destination must be in the map own_addresses.
  *
- * A client on this host can use a new VIP before user space has stored the VIP in that map. The kernel would refuse
- * that client. So for a listener with :local-clients, a packet on lo counts as addressed to this host without a lookup.
- * This is not the default, because other servers may listen on addresses that are only routed to lo. A loopback
- * destination is always looked up, because targets may listen on loopback addresses that are not in the map.
+ * Exception: for a listener with :local-clients, a packet on lo is accepted without a lookup. Otherwise a local client
+ * would be refused if it used a new VIP before user space had added the VIP to the map. Other listeners do not get this
+ * exception, because other servers may listen on addresses that are merely routed to lo. Nor does it cover loopback
+ * destinations, because targets may listen on loopback addresses that are not in the map.
  *
  * This function is not inlined, so that its lookup key does not use the caller's stack space.
  */

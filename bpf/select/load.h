@@ -16,7 +16,7 @@ static __always_inline struct load *load_of(__u32 target)
 	return bpf_map_lookup_elem(&loads, &target);
 }
 
-/* The current time in seconds. Used to expire pending handshakes and cached targets (struct first_choice). */
+/* The current time in seconds. Used to expire pending handshakes and cached target choices (struct first_choice). */
 static __always_inline __u32 seconds(const struct settings *settings)
 {
 	return jiffies() / settings->hz;
@@ -48,8 +48,8 @@ static __always_inline bool is_target_full(__u32 target, const struct settings *
 }
 
 /*
- * Counts a pending handshake. If two CPUs race at the start of a new second, some counts may be lost, which is
- * harmless.
+ * Counts a pending handshake. The counter is reset every second. If two CPUs reset it at the same time, some counts may
+ * be lost, which is harmless.
  */
 static __always_inline void load_add_pending(__u32 target, __u32 now)
 {

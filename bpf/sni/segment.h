@@ -38,9 +38,7 @@ static __always_inline bool is_plain_ack(const struct segment *segment)
 	return (segment->flags & (TCP_SYN | TCP_RST | TCP_ACK)) == TCP_ACK;
 }
 
-/*
- * Parses the packet after a tail call to this program, or after it was rewritten. Returns false if it cannot be parsed.
- */
+/* Parses the packet again, which is necessary after a tail call or a rewrite. Returns false if parsing fails. */
 __noinline bool parse_again(hook_context *context, struct packet *packet, bool egress)
 {
 	struct hello_scratch *binding = hello_scratch_find();
@@ -131,9 +129,8 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
 /*
  * Resizes the packet to "length" bytes, and cancels any pending checksum offload.
  *
- * The kernel cancels the offload when the start of the transport header is removed, so this function removes those
- * bytes. It then adds the same number of bytes back at once, because older kernels would otherwise refuse a second
- * resize.
+ * The kernel cancels the offload if the start of the transport header is removed. So this function removes those bytes
+ * and immediately adds as many back. Without adding them back, the next resize would fail on older kernels.
  *
  * The packet may stay longer than requested: the kernel never trims a packet to less than the offset of its transport
  * header.

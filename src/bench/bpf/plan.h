@@ -23,11 +23,11 @@ enum pick {
 	PICK_SEQUENCE = 2, /* use the flows in order */
 };
 
-/* What driver.bpf.c does with the source address and port that the measured program chose for each flow. */
+/* The measured program gives each flow a NAT source address and port. This selects what driver.bpf.c does with them. */
 enum sources {
 	SOURCES_IGNORE = 0,
 	SOURCES_RECORD = 1, /* record the source address and port of the forwarded packet */
-	SOURCES_REPLY = 2, /* address the frame to the recorded source instead of the client */
+	SOURCES_REPLY = 2, /* send each frame to the recorded address and port, as a target's reply would */
 };
 
 struct plan {
@@ -35,22 +35,22 @@ struct plan {
 	__u64 answer[FRAME_WORDS]; /* a reply of the same flow, sent after each frame */
 	/* The offset in "frame" of the client's IPv4 address, or of the last word of its IPv6 address. */
 	__u32 address_at;
-	__u32 port_at;   /* offset of the client's port */
+	__u32 port_at; /* offset of the client's port */
 	__u32 answer_address_at; /* like address_at, but in "answer"; 0: no replies are sent */
 	__u32 answer_port_at;
 	__u32 mask; /* the number of flows, which must be a power of two, minus 1 */
 	__u32 pick; /* enum pick */
-	__u32 program;  /* for driver.bpf.c: the index of the program to run */
+	__u32 program; /* for driver.bpf.c: the index of the program to run */
 	__u32 interface; /* for generator.bpf.c: the outgoing interface */
 	__u32 client; /* the last word of flow 0's client address, in host order */
-	/* The number of the last frame's flow. The bit PLAN_ANSWERS is set if the reply to that frame is sent next. */
+	/* The flow number of the most recent frame, plus the bit PLAN_ANSWERS if its reply is to be sent next. */
 	__u32 flow;
 	__u32 sources; /* enum sources */
 	__u32 pad;
 	__u64 random;
 	__u64 sequence;
 	__u64 failed; /* counts the packets for which the tail call or the header write failed */
-	__u64 jiffies; /* the current time, written by the program tell_time */
+	__u64 jiffies; /* the current time, which the BPF program tell_time() writes */
 };
 
 static __always_inline __u64 random_next(__u64 *state)

@@ -46,7 +46,7 @@ class ImportCommandsTest {
     }
 
     @Test
-    void the_import_command_reports_breaking_changes_in_its_exit_code() throws IOException {
+    void import_exits_with_1_if_the_converted_configuration_would_behave_differently() throws IOException {
         assertThat(weir("import", file("good", KEEPALIVED))).isZero();
         assertThat(ConfigFile.parse(out.toString(), "").proxies()).hasSize(1);
         assertThat(err.toString()).contains("vrrp_instance one", "weir_ready").doesNotContain("virtual_server");
@@ -72,7 +72,7 @@ class ImportCommandsTest {
     }
 
     @Test
-    void undo_restores_the_keepalived_backup_that_setup_created() throws IOException {
+    void setup_backs_up_the_keepalived_file_and_its_undo_option_restores_the_backup() throws IOException {
         String old = file("keepalived/keepalived.conf", KEEPALIVED);
         file("keepalived/keepalived.conf.old", "older");
 
@@ -91,7 +91,7 @@ class ImportCommandsTest {
     }
 
     @Test
-    void setup_writes_no_files_if_the_import_has_a_breaking_change() throws IOException {
+    void setup_writes_no_files_if_the_imported_configuration_would_behave_differently() throws IOException {
         String old = file("nginx.conf", "server { listen 80; limit_conn z 1; proxy_pass a:1; }");
 
         assertThat(weir("setup", "--from", old, "--etc", etc.toString(), "--yes"))

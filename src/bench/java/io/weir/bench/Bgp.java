@@ -79,8 +79,8 @@ final class Bgp implements Part {
                 rows.accept(replication(cluster, client, nodes));
             }
             for (int connections :
-                    // Also measure with only 200 connections. With the full number, the test client's own pauses can
-                    // exceed the longest stall that the benchmark accepts.
+                    // Also measure with only 200 connections. With CONNECTIONS, the test client itself can pause for
+                    // longer than the benchmark allows a connection to stall.
                     List.of(200, CONNECTIONS)) {
                 client.hold(connections);
                 cluster.awaitSync(all);
@@ -102,7 +102,7 @@ final class Bgp implements Part {
         }
     }
 
-    /** Measures the CPU time that the Weir processes together spend per new connection, after subtracting idle load. */
+    /** Measures the CPU time per new connection, summed over all Weir processes, minus their CPU usage when idle. */
     private static Row replication(RoutedCluster cluster, CheckingClient client, int nodes) {
         Burst.of(cluster, client, RATE); // warms up the JIT compiler
         double[] micros = new double[ROUNDS];

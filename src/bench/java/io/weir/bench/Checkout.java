@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * A built source tree of Weir.
+ * A directory with a compiled copy of Weir's source code, which a benchmark can run.
  *
  * @param name the name of the tree's column in a report
  */
@@ -21,7 +21,7 @@ record Checkout(Path root, String name) {
         if (!Files.isRegularFile(root.resolve("weir")) || !Files.isExecutable(root.resolve("weir"))) {
             throw new Options.Usage(directory + " is not a checkout of Weir");
         }
-        // Without this check, git would report the commit of a repository in a parent directory.
+        // If the directory has no .git, do not run git: it would report the commit of an enclosing repository.
         if (!Files.exists(root.resolve(".git"))) {
             return new Checkout(root, "the other");
         }
@@ -33,12 +33,12 @@ record Checkout(Path root, String name) {
         return root.resolve("weir");
     }
 
-    /** Returns a shell command that runs this tree's launcher. */
+    /** Returns a shell command that runs the {@code weir} script of this source tree. */
     String command(String arguments) {
         return "'" + launcher() + "' " + arguments;
     }
 
-    /** Detaches the data path that this tree's program left in a network namespace, and removes its pins. */
+    /** Runs this source tree's {@code weir detach} in a network namespace, to remove the BPF programs and pins. */
     void detach(Path namespace, Path pins) {
         Run.status("nsenter", "--net=" + namespace, launcher().toString(), "detach", "--pin-path", pins.toString());
     }

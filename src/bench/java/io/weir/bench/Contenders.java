@@ -4,8 +4,8 @@ import io.weir.dataplane.abi.Reason;
 import java.util.Optional;
 
 /**
- * Sets up the programs to compare: Weir's data path, once for IPv4 and once for IPv6, and the prototype, which is a
- * minimal BPF load balancer that serves as the baseline. All flow tables are equally full.
+ * Sets up the three programs that the benchmark compares: Weir for IPv4, Weir for IPv6, and the "prototype", a minimal
+ * BPF load balancer that serves as the baseline. Their flow tables are filled to the same level.
  */
 final class Contenders implements AutoCloseable {
 
@@ -51,7 +51,7 @@ final class Contenders implements AutoCloseable {
         prototype.age();
     }
 
-    /** Returns Weir's flow table for an address family, with the baseline program's table attached for comparison. */
+    /** Returns Weir's flow table for an address family, together with the baseline program's table to compare with. */
     FlowTable table(Addresses net) {
         return new FlowTable((net.v4() ? v4 : v6)::map, Optional.of(prototype.entries()));
     }

@@ -18,7 +18,6 @@ final class Options {
         this.words = new ArrayList<>(List.of(words));
     }
 
-    /** A usage error. */
     static final class Usage extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -84,7 +83,6 @@ final class Options {
         return List.of(words.remove(place));
     }
 
-    /** The remaining arguments. */
     List<String> rest() {
         return List.copyOf(words);
     }

@@ -7,7 +7,7 @@ import java.util.Set;
 /**
  * The progress of sharing the targets' health, circuit and drain states with peers.
  *
- * @param undrawn the live peers that have joined, but whose states have not reached this node yet
+ * @param undrawn the live peers from which this node has not yet received the initial states
  * @param counts the counters since the node started
  */
 public record FactStatus(Set<NodeId> undrawn, FactCounts counts) {

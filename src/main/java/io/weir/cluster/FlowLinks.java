@@ -41,7 +41,7 @@ final class FlowLinks implements AutoCloseable {
         this.links = links;
     }
 
-    /** Starts replication over links to all current and future members. */
+    /** Starts flow replication with all current and future cluster members. */
     synchronized void replicate(Replication listener) {
         replication = Optional.of(listener);
         routes.forEach(this::dial);

@@ -74,7 +74,6 @@ public final class ConfigParts {
         return read(text, RouteKeys.SOURCE);
     }
 
-    /** Parses and normalizes the server name of an SNI route. */
     public static String sniHostname(String text) {
         return read(text, RouteKeys.HOSTNAME);
     }

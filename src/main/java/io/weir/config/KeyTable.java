@@ -16,10 +16,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Generates the manual's tables from the key declarations: the meaning, default and range of each key. */
+/** Generates the manual's tables of configuration keys, which give the meaning, default and range of each key. */
 public final class KeyTable {
 
-    /** The configuration maps that have their own table, by heading. Other maps appear in their parent's table. */
+    /** The configuration sections that get their own table in the manual, by heading. Others join their parent's. */
     private static final Map<String, Structure<?>> TABLES = tables();
 
     private KeyTable() {}

@@ -13,7 +13,7 @@ public final class NoticeLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(NoticeLog.class);
 
-    /** The size of the notice queue, large enough for one notice about each target of a failed host. */
+    /** The size of the queue of state changes. It is large because a host failure can affect many targets at once. */
     public static final int CAPACITY = 4096;
 
     private final Subscription<Notice> notices;
@@ -83,7 +83,7 @@ public final class NoticeLog {
                         "drain of target " + target + ": " + word(status.state()) + ", " + status.current() + " of "
                                 + Plural.of(status.initial(), "connection") + " left");
             }
-            case Notice.WeightsNotice _, Notice.MemberNotice _ -> new Line(false, ""); // MembershipLog logs members
+            case Notice.WeightsNotice _, Notice.MemberNotice _ -> new Line(false, ""); // see MembershipLog for members
             case Notice.VipNotice(var instance, var role, var was) ->
                 new Line(
                         role instanceof VipRole.Fault,

@@ -57,7 +57,7 @@ final class FlowExchange {
     private long clock;
 
     /**
-     * @param random chooses the hash secret and the first stream number, which must change with each restart
+     * @param random the source of the hash secret and of the first stream number, which must differ after a restart
      * @param sumNanos the interval at which a checksum of all flows is sent to each peer
      */
     FlowExchange(NodeId self, OwnFlows own, Shadows shadows, RandomGenerator random, long sumNanos, long now) {
@@ -98,8 +98,8 @@ final class FlowExchange {
     }
 
     /**
-     * Sends a flow's new FIN and RST flags to the peers. Events from different CPUs can arrive out of order, so the
-     * flow may already have been reported as closed. Then nothing is sent, or the peers would recreate the flow.
+     * Sends a flow's new FIN and RST flags to the peers. Sends nothing if the flow was already reported as closed, or
+     * the peers would recreate it. This can happen because events from different CPUs arrive out of order.
      */
     void closeFlagsChanged(FlowRecord flow, long at, long now) {
         if (carried.flows().containsAsIs(carried.flows().of(flow))) {
@@ -121,8 +121,8 @@ final class FlowExchange {
     }
 
     /**
-     * Handles a flow that reuses the addresses and ports of an earlier flow. If a peer's older Weir version does not
-     * support the new flow, the peer would keep the earlier flow. So this method sends that peer a close event.
+     * Called when a new flow reuses the addresses and ports of an earlier flow. A peer with an older Weir version may
+     * not support the new flow, and would then keep the earlier one. This method sends such peers a close event.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && carried.contains(flow)) {
@@ -165,7 +165,7 @@ final class FlowExchange {
         orphans.dead(peer, survivors, now);
     }
 
-    /** Handles a peer that shut down cleanly. Its data path may still be forwarding, so the takeover is delayed. */
+    /** Handles a peer's clean shutdown. Its flows are taken over only later, as its BPF programs may still run. */
     void left(NodeId peer, long now) {
         clock = now;
         down(peer);
@@ -180,7 +180,7 @@ final class FlowExchange {
         incoming.values().forEach(peer -> peer.flows().requests().configured());
     }
 
-    /** Verifies now that this node and its peers have correct copies of each other's flows, by comparing checksums. */
+    /** Starts an immediate checksum comparison, to verify that this node's and the peers' replicas are correct. */
     void compareNow(long now) {
         outgoing.values().forEach(peer -> peer.sendDigest(now));
         links.keySet().forEach(peer -> incoming(peer).compareNow());
@@ -203,7 +203,7 @@ final class FlowExchange {
             incoming(peer).requestRestart(now);
             Optional.ofNullable(outgoing.get(peer)).ifPresent(stream -> stream.restart(now));
         } catch (RuntimeException failed) {
-            incoming(peer).requestRestart(now); // the frame may be only partly applied
+            incoming(peer).requestRestart(now); // the frame may be half applied, so ask the peer to resend its flows
             throw failed;
         }
     }
@@ -238,9 +238,9 @@ final class FlowExchange {
     }
 
     /**
-     * Probes idle connections after a peer reconnects, because their FIN or RST may have gone through that peer. The
-     * probes wait until the peer has acknowledged all of this node's flows, because the peer gets the replies if it
-     * holds the VIP. A peer that lacks the flow would forward a reply without NAT, and the client would send an RST.
+     * Probes idle connections after a peer reconnects, because they may have closed through that peer unnoticed. Waits
+     * until the peer has acknowledged all of this node's flows: if the peer holds the VIP, it gets the probe replies.
+     * Without the flow, it would forward a reply without NAT, and the client would answer with an RST.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer -> Optional.ofNullable(outgoing.get(peer))
@@ -272,7 +272,7 @@ final class FlowExchange {
         sync = Optional.empty();
     }
 
-    /** Starts or continues a scan of the flow table. A scan that a peer requests replaces a periodic scan. */
+    /** Starts or continues a scan of the flow table. If a peer requests a scan, it preempts a periodic scan. */
     private void sync(long now) {
         if (sync.map(TableSync::hasNoPeers).orElse(true)
                 && now - syncEnded >= SYNC_PAUSE_NANOS
@@ -291,7 +291,7 @@ final class FlowExchange {
         }
     }
 
-    /** Returns the time at which {@link #tick} must run next, which is {@code now} while a table scan can proceed. */
+    /** Returns when {@link #tick} must run next. That is immediately if a scan of the flow table has work to do. */
     long due(long now) {
         long due = sync.filter(TableSync::canStep).isPresent() ? now : now + IDLE_TICK_NANOS;
         for (OutgoingStream peer : outgoing.values()) {
@@ -325,10 +325,10 @@ final class FlowExchange {
                 .filter(OutgoingStream::hasSentAll)
                 .mapToLong(OutgoingStream::unacknowledged)
                 .min()
-                .orElseGet(own::count); // until a peer has been sent all flows, count all as unprotected
+                .orElseGet(own::count); // no peer has received the full table yet, so all flows count
     }
 
-    /** Counts this node's flows that the peer cannot store because it runs an older Weir. Empty until synced. */
+    /** Counts the local flows that the peer's older Weir cannot store. Empty until all flows have been sent to it. */
     Optional<Long> unheld(NodeId peer) {
         return Optional.ofNullable(outgoing.get(peer))
                 .filter(OutgoingStream::hasSentAll)

@@ -68,7 +68,6 @@ public record FlowRecord(
         return new FlowRecord(protocol, client, vip, target, proxy, age, idle, splice, source, directReturn, other);
     }
 
-    /** Returns a copy of this flow with the given durations added to its age and idle time. */
     FlowRecord olderBy(Duration moreAge, Duration moreIdle) {
         return new FlowRecord(
                 protocol,

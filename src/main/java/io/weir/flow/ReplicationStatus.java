@@ -12,7 +12,7 @@ import java.util.TreeMap;
  *
  * @param peers the connected peers, and absent peers whose flows are still replicated here
  * @param inSync whether this node has all flows of all connected peers
- * @param own the number of flows that this node owns and replicates; zero without a peer
+ * @param own the number of flows that this node owns and sends to its peers; zero if it has no peer
  * @param shadows the number of peers' flows that are replicated here
  * @param capacity the maximum number of peers' flows that can be replicated here
  * @param unprotected the number of this node's flows that no live peer has acknowledged yet
@@ -52,7 +52,7 @@ public record ReplicationStatus(
      * @param sentBytes the bytes sent since the link came up
      * @param receivedBytes the bytes received since this node started
      * @param restarts how often this node or the peer had to start over and resend all of its flows
-     * @param repairs how often the peer has resent some of its flows
+     * @param repairs how often the peer had to resend only a part of its flows
      * @param refused the number of the peer's flows that did not fit into the replica table
      * @param kept the number of the peer's flows that were not stored, because this node forwards them itself
      * @param unknown the number of the peer's flows whose target is not configured here
@@ -71,7 +71,7 @@ public record ReplicationStatus(
             long kept,
             long unknown) {}
 
-    /** Whether this node has replicas of all flows of a live peer. */
+    /** Whether this node has replicas of all the flows that this live peer owns. */
     public boolean isInSync(NodeId peer) {
         return Optional.ofNullable(peers.get(peer)).map(Peer::inSync).orElse(capacity == 0);
     }

@@ -47,7 +47,7 @@ public final class Libbpf {
     private static void catchLog() {
         try {
 
-            // The third argument is a va_list. Both the x86-64 and the arm64 calling conventions pass it as a pointer.
+            // The callback's third argument is a va_list, which both x86-64 and arm64 pass as a pointer.
             FunctionDescriptor signature = FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, ADDRESS);
             MethodHandle print = MethodHandles.lookup().findStatic(Libbpf.class, "print", signature.toMethodType());
             MemorySegment callback = Linker.nativeLinker().upcallStub(print, signature, Arena.global());

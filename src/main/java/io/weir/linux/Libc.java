@@ -72,8 +72,8 @@ public final class Libc {
     }
 
     /**
-     * Allocates memory without touching its pages. The memory is freed when the arena closes. This uses mmap, because
-     * after a large block is freed, malloc may retain up to twice that much memory (M_MMAP_THRESHOLD in mallopt(3)).
+     * Allocates memory without touching its pages. The memory is freed when the arena closes. Uses mmap, because malloc
+     * may keep up to twice the size of a large block after it is freed (M_MMAP_THRESHOLD in mallopt(3)).
      */
     public static MemorySegment allocate(long bytes, Arena arena) {
         return mmap(
@@ -87,7 +87,7 @@ public final class Libc {
         return address.reinterpret(bytes, arena, mapped -> MUNMAP.callErrno(mapped, bytes));
     }
 
-    /** Moves the calling thread into a network namespace. */
+    /** Calls setns(2), which affects only the calling thread. */
     public static void enterNetworkNamespace(String path) {
         try (Arena arena = Arena.ofConfined();
                 Descriptor file = new Descriptor(
@@ -132,7 +132,7 @@ public final class Libc {
         return address.length == 4 ? AF_INET : AF_INET6;
     }
 
-    /** Binds a socket to an address, which is given as the bytes of a struct sockaddr. */
+    /** Calls bind(2). {@code address} holds the bytes of a struct sockaddr. */
     public static void bind(String operation, Descriptor socket, byte[] address) {
         try (Arena arena = Arena.ofConfined()) {
             BIND.checkErrno(operation, socket.number(), arena.allocateFrom(JAVA_BYTE, address), address.length);

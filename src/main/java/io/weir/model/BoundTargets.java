@@ -21,8 +21,8 @@ public final class BoundTargets {
     }
 
     /**
-     * Reports a link-local target if {@code :reply-interfaces} is set, but neither that setting nor a listener names
-     * the target's interface. Also reports a target that differs from another one only in its interface.
+     * Reports two errors of link-local targets. First, {@code :reply-interfaces} is set, but neither it nor a listener
+     * names the target's interface. Second, two targets have the same address and port on different interfaces.
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> caught = new HashSet<>(settings.replyInterfaces().orElse(List.of()));

@@ -82,7 +82,7 @@ final class NodeOutages {
                         "proxies with SNI routes accept no connection (" + String.join(", ", names) + "): " + refusal);
     }
 
-    /** Lists the dead peers. A peer that died before this node started is reported as an unreachable seed address. */
+    /** Returns one problem per dead peer. If this node knows no peer at all, reports why it is alone instead. */
     private static List<Outage> deadPeers(Cluster peers) {
         ClusterStatus cluster = peers.status();
         List<Outage> dead = cluster.nodes().stream()

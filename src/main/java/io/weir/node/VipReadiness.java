@@ -38,7 +38,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** The timeout for entering standby. It allows a new peer to sync, and keepalived to poll readiness three times. */
+    /** The timeout for entering standby. It is long enough for a new peer to sync and for three keepalived polls. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
@@ -52,7 +52,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private volatile boolean isStandby;
 
-    /** True while this node asks its peers to take over, so that two nodes cannot enter standby at the same time. */
+    /** True while this node asks its peers to take over. Prevents two nodes from entering standby at the same time. */
     private volatile boolean isLeaving;
 
     VipReadiness(Node node, Path pinPath) {
@@ -79,7 +79,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         node.outages().poll();
     }
 
-    /** Returns what a starting node is waiting for: its peers' state or the first health checks. Empty once started. */
+    /** Returns what startup still waits for (the peers' state or the first health checks), or empty if it is over. */
     private Optional<String> starting() {
         return node.clusterService.flatMap(ClusterService::behind).or(node.probes::firstChecks);
     }
@@ -244,7 +244,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         return last;
     }
 
-    /** Stops the updates. The VIPs stay on this host, unless the node is configured to detach when it stops. */
+    /** Stops updating the readiness state. This host gives up its VIPs only if it is configured to detach on stop. */
     @Override
     public void close() {
         scheduler.close();

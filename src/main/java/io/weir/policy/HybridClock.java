@@ -5,9 +5,9 @@ import java.util.Optional;
 
 /**
  * A node's hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock, but never goes back. Received
- * timestamps advance it, unless they are far in the future, which indicates a wrong clock. A value with a far-future
- * timestamp can still be overwritten: {@link #after} returns a later timestamp without advancing this clock. So a wrong
- * clock affects only the values that it has stamped.
+ * timestamps advance it, unless they are far in the future, which indicates a wrong clock. To overwrite a value that
+ * has such a timestamp, {@link #after} returns an even later one, but does not advance this clock. The wrong time
+ * therefore does not spread to other values.
  *
  * @param time the last time that was sent or received
  */
@@ -37,8 +37,8 @@ public record HybridClock(HybridTime time) {
     }
 
     /**
-     * Returns a timestamp for overwriting a value stamped {@code known}. It is the clock's time if that is later than
-     * {@code known}, and otherwise the next timestamp after {@code known}.
+     * Returns the timestamp for a new value that replaces one with the timestamp {@code known}. The result is this
+     * clock's time if that is later than {@code known}. Otherwise it is the timestamp just after {@code known}.
      */
     public HybridTime after(Optional<HybridTime> known) {
         return known.filter(other -> other.compareTo(time) >= 0)

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 public final class Histogram {
 
     private final List<Duration> bounds;
-    /** Holds the count of each bucket, then the count of values above the last bound, then the sum in nanoseconds. */
+    /** One counter per bucket, followed by the count of values above the last bound and the sum of all nanoseconds. */
     private final AtomicLongArray counts;
 
     /** @param bounds the inclusive upper bounds of the buckets, in ascending order */

@@ -10,11 +10,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SamplesTest {
 
     /**
-     * Each row has a sample count and the ranks of the interval's bounds, as in statistical tables for the sign test.
+     * Each row has the number of samples, and the ranks of the two samples that bound the confidence interval. The
+     * ranks are those of the statistical tables for the sign test.
      */
     @ParameterizedTest
     @CsvSource({"1, 1, 1", "6, 1, 6", "9, 2, 8", "11, 2, 10", "31, 10, 22"})
-    void the_confidence_interval_of_the_median_is_bounded_by_the_samples_of_the_expected_ranks(
+    void the_confidence_interval_of_the_median_matches_the_sign_test_tables(
             int count, int lowest, int highest) {
         Samples descending = new Samples(
                 IntStream.range(0, count).mapToDouble(i -> count - i).toArray());

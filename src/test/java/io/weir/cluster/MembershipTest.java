@@ -121,8 +121,8 @@ class MembershipTest {
     }
 
     /**
-     * A seed address can be a second address of a known member. Connecting to it would close the existing connection to
-     * that member, and the two connections would keep replacing each other.
+     * A configured seed address may lead to a member that is already connected under another address. A second
+     * connection would replace the first, and the two connections would then keep replacing each other.
      */
     @Test
     void nodes_stop_connecting_to_a_seed_that_is_a_second_address_of_a_member() throws IOException {
@@ -175,7 +175,7 @@ class MembershipTest {
     }
 
     @Test
-    void an_isolated_node_lists_its_unanswered_seeds_until_one_answers() throws IOException {
+    void a_node_without_peers_reports_its_unreachable_seed_addresses_until_one_answers() throws IOException {
         try (Fabric fabric = new Fabric(2)) {
             Membership first = fabric.start(1);
             Await.until("it says that it is alone", () -> first.alone().isPresent());
@@ -194,8 +194,8 @@ class MembershipTest {
             fabric.start(2);
             Await.until("both have joined", () -> fabric.agree(1, 2));
             Membership later = fabric.start(3, Fabric.name(1), Fabric.KEYS, Fabric.QUICK);
-            // Of two nodes with the same name, the one that started later normally has to leave. These two start almost
-            // together, so their random boot ids decide which one leaves.
+            // If two nodes have the same name, the one that started later must leave. Here both start at almost the
+            // same time, so their random boot ids break the tie.
             Await.until(
                     "one of them stays out",
                     () -> later.olderNamesake().isPresent()

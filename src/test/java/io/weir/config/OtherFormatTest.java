@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The errors for configurations in JSON or YAML. */
+/** Tests the error messages for a configuration that is written in JSON or YAML instead of EDN. */
 class OtherFormatTest {
 
     private static final String JSON = "this looks like JSON; the configuration is EDN: write {:name \"web\" :port 80}"
@@ -25,12 +25,12 @@ class OtherFormatTest {
                 "[{\"name\": \"web\"}]",
                 "{\"proxies\": [{\"name\": \"web\","
             })
-    void json_is_recognized_and_the_error_shows_the_edn_form(String text) {
+    void a_json_configuration_is_refused_with_an_example_of_edn_syntax(String text) {
         assertThat(refused(text).lines()).containsExactly("lb.json:1: " + JSON);
     }
 
     @Test
-    void the_error_gives_the_line_number_of_the_first_key() {
+    void the_error_for_a_json_or_yaml_file_points_to_the_line_of_the_first_key() {
         assertThat(refused("\n{\n\n  \"proxies\": []}\n").lines()).containsExactly("lb.json:4: " + JSON);
         assertThat(refused("\n# balancer\nproxies:\n").lines()).containsExactly("lb.json:3: " + YAML);
     }
@@ -44,7 +44,7 @@ class OtherFormatTest {
                 "settings: {max-connections: 5}",
                 "\"proxies\":\n- name: web\n"
             })
-    void yaml_is_recognized_and_the_error_shows_the_edn_form(String text) {
+    void a_yaml_configuration_is_refused_with_an_example_of_edn_syntax(String text) {
         assertThat(refused(text).lines()).containsExactly("lb.json:1: " + YAML);
     }
 
@@ -64,7 +64,7 @@ class OtherFormatTest {
     }
 
     @Test
-    void a_long_text_of_brackets_or_comments_is_refused_with_an_ordinary_error() {
+    void a_huge_number_of_brackets_or_comments_causes_a_syntax_error_and_not_a_crash() {
         assertThat(refused("[".repeat(100_000)).getMessage()).contains("nested deeper");
         assertThat(refused("#\n".repeat(100_000)).errors()).hasSize(1);
     }

@@ -49,7 +49,7 @@ class SizesTest {
     }
 
     @Test
-    void inherited_check_settings_count_in_the_heap_estimate() {
+    void the_heap_estimate_includes_health_check_settings_that_targets_inherit() {
         assertThat(HeapNeed.shortage(inheriting("/"), 0, 64 * MIB)).isEmpty();
         assertThat(HeapNeed.shortage(inheriting("/"), 64 * MIB, 64 * MIB)).isPresent();
         assertThat(HeapNeed.shortage(inheriting("/".repeat(60_000)), 0, 64 * MIB)
@@ -67,7 +67,7 @@ class SizesTest {
     }
 
     @Test
-    void the_heap_estimate_counts_the_addresses_of_a_host_name_for_each_proxy_that_uses_it() {
+    void the_heap_estimate_counts_a_host_names_addresses_once_per_proxy_that_uses_the_name() {
         String proxy =
                 "{:name \"p%d\" :listen {:interfaces [\"eth0\"] :port %<d} :default-target {:host \"web\" :port 80}}";
         Desired desired = ConfigFile.parse("{:proxies " + many(100, proxy::formatted) + "}", "weir.edn");

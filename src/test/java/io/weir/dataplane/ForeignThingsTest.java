@@ -68,7 +68,7 @@ class ForeignThingsTest {
         assertThat(namespaces.in("lb", "tc filter show dev front egress"))
                 .contains("pref 7 ")
                 .doesNotContain("pref 22373 ");
-        // After the first detach, the clsact qdisc is no longer recorded as Weir's, so a second detach keeps it.
+        // The first detach deleted the record that Weir created the clsact qdisc, so a second detach keeps the qdisc.
         assertThat(inside(() -> Detach.everythingUnder(pins, TcHook.Kind.FILTER)))
                 .isEmpty();
         assertThat(namespaces.in("lb", "tc qdisc show dev front")).contains("clsact");

@@ -81,7 +81,6 @@ final class TrafficLab {
         namespaces.close();
     }
 
-    /** Opens a data path and configures it. */
     KernelDataplane open(XdpMode mode, String vip, String target) {
         return configure(reopen(settings), mode, vip, target);
     }

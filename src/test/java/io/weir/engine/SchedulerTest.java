@@ -37,7 +37,7 @@ class SchedulerTest {
     }
 
     @Test
-    void a_task_that_throws_runs_again() throws InterruptedException {
+    void a_periodic_task_keeps_being_scheduled_after_it_throws() throws InterruptedException {
         scheduler.every("failing", SHORT, () -> {
             runs.release();
             throw new IllegalStateException("expected by the test");
@@ -58,7 +58,7 @@ class SchedulerTest {
         assertThat(received.take() + " " + received.take()).isEqualTo("first second");
     }
 
-    /** If each failure caused a pause of 100 ms, the test would take 100 s and time out. */
+    /** The consumer throws 1,000 times. If each exception caused a pause of 100 ms, the test would time out. */
     @Test
     void a_consumer_that_throws_gets_the_next_event_without_a_pause() throws InterruptedException {
         Feed<Integer> feed = new Feed<>();
@@ -111,8 +111,8 @@ class SchedulerTest {
     }
 
     /**
-     * A task must run in the network namespace of the thread that added it. Threads inherit thread-locals the same way
-     * as namespaces, so the test checks an inheritable thread-local instead.
+     * A task must run in the network namespace of the thread that submitted it. A new thread inherits the namespace of
+     * its creator, just like an InheritableThreadLocal, so the test checks such a variable instead.
      */
     @Test
     void a_task_runs_on_a_platform_thread_created_by_the_submitting_thread() {

@@ -14,9 +14,9 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The backend server of the failover test. It runs in its own process, because the file descriptor limit is per
- * process. A connection's first message selects whether the server answers requests or pushes data. The server resets a
- * connection that sends wrong bytes.
+ * The backend server of the failover test. It runs in its own process, so that it has its own file descriptor limit. A
+ * connection's first message selects whether the server answers requests or pushes data. The server resets a connection
+ * that sends wrong bytes.
  */
 public final class DrillServer {
 
@@ -43,7 +43,7 @@ public final class DrillServer {
         server.serve();
     }
 
-    /** Starts the server on the backend, on both ports. */
+    /** Starts the server on the test network's backend host, listening on both test ports. */
     public static BackgroundProcess start(Rack rack) {
         return start(rack, Rack.BACKEND);
     }
@@ -81,8 +81,8 @@ public final class DrillServer {
             try {
                 client = listener.accept();
             } catch (IOException failed) {
-                // If this process was stalled, accept can run out of file descriptors. It works again once the
-                // connections that ended during the stall are closed.
+                // After this process was paused, accept() can fail for lack of file descriptors. It works again once
+                // this process has closed the connections that ended during the pause.
                 System.out.println("connections wait in the backlog: " + failed.getMessage());
                 return;
             }
@@ -181,7 +181,7 @@ public final class DrillServer {
             try {
                 client.close();
             } catch (IOException gone) {
-                // the channel is closed anyway
+                // Ignore the error: the channel counts as closed even if close() fails.
             }
         }
     }

@@ -37,7 +37,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void an_older_node_receives_flows_without_close_flags_and_stays_in_sync() {
+    void a_node_of_an_older_version_is_sent_flows_without_close_flags_and_stays_in_sync() {
         nodes.carry(owner, 2);
         owner.setCloseFlags(0, BOTH_FINS);
         nodes.withoutCloseFlags.add(new NodeId("lb-3"));
@@ -58,7 +58,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void a_peer_that_also_forwards_a_flow_gets_its_fin_flags_even_if_the_owner_closes_it_in_the_same_frame() {
+    void fin_flags_reach_a_peer_that_forwards_the_same_flow_even_if_they_are_batched_with_the_close_event() {
         nodes.carry(owner, 1);
         owner.packet(0);
         peer.packet(0);
@@ -83,7 +83,7 @@ class CloseFlagsTest {
     }
 
     @Test
-    void idle_connections_are_checked_for_liveness_once_after_a_peer_reconnects() {
+    void a_node_probes_its_idle_connections_once_after_resending_its_flows_to_a_restarted_peer() {
         nodes.carry(owner, 1);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertThat(owner.tables.probeRequests).isEqualTo(1);

@@ -63,7 +63,7 @@ abstract class CrossFamilyCases {
     void build() {
         office.far.withoutDontFragment(() -> Backend.start(office.far, "far", SERVED));
         Backend.start(office.near, "near", SERVED);
-        // A wildcard UDP socket would answer from the address that the kernel prefers, so bind each address.
+        // Bind each address separately, because a wildcard UDP socket might reply from a different address.
         Stream.of(Office.BALANCER, Office.LOOPBACK)
                 .flatMap(at -> at.both().stream())
                 .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, SERVED)));
@@ -87,7 +87,7 @@ abstract class CrossFamilyCases {
                 FullNatCases.API_AND_METRICS));
     }
 
-    /** Returns proxies that use round robin over two servers. The server "near" is reached on {@code nearPort}. */
+    /** Returns the configuration of proxies that use round robin over two servers, one of them at {@code nearPort}. */
     private static String twoTargets(int port, int nearPort, String keys) {
         return Office.proxies(
                 Office.VIP,
@@ -122,7 +122,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void an_ipv4_target_in_the_local_subnet_sees_the_ipv4_vip_for_clients_of_both_families() throws IOException {
+    void an_on_link_ipv4_target_sees_the_ipv4_vip_as_the_source_for_ipv4_and_ipv6_clients() throws IOException {
         for (String vip : Office.VIP.both()) {
             assertThat(seen(vip, TO_NEAR)).extracting(Seen::address).containsOnly(Office.VIP.v4());
         }
@@ -142,9 +142,9 @@ abstract class CrossFamilyCases {
     }
 
     /**
-     * The router's MTU is lowered only on its routes to the client and to the server. A packet therefore passes the
-     * load balancer before it is found too big. Weir must translate each ICMP error back to the sender's address
-     * family.
+     * The router's MTU is lowered only on its routes to the client and to the server. So an oversized packet is
+     * rejected only after the load balancer has translated it. Weir must then translate the ICMP error back to the
+     * sender's address family.
      */
     @Test
     void both_ends_discover_a_path_mtu_of_1400_and_every_byte_arrives() throws Exception {
@@ -154,7 +154,7 @@ abstract class CrossFamilyCases {
                 exchange(vip, BULK, megabytes);
                 int clientMtu = office.client.pathMtu(vip);
                 int serverMtu = office.far.pathMtu(Office.BALANCER.swapped().like(vip));
-                // The headers of IPv6 are 20 bytes longer than those of IPv4.
+                // Translation to IPv6 adds 20 bytes, so the IPv4 end learns 1400 - 20 and the IPv6 end 1400 + 20.
                 assertThat(List.of(clientMtu, serverMtu))
                         .isEqualTo(vip.contains(":") ? List.of(1420, 1380) : List.of(1380, 1420));
                 Proof.say(
@@ -182,7 +182,7 @@ abstract class CrossFamilyCases {
         }
     }
 
-    /** The sizes cross the limits of 1,280 and 1,500 bytes, in both families and for requests as well as answers. */
+    /** Sweeps the datagram size across the MTUs of 1,280 and 1,500 bytes, for both families and both directions. */
     @Test
     void no_datagram_is_lost_whether_the_sender_or_weir_fragments_it() throws IOException {
         for (String vip : Office.VIP.both()) {
@@ -224,7 +224,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void a_refused_syn_is_retried_at_another_target_without_a_retransmission() throws IOException {
+    void a_refused_syn_is_retried_at_another_target_before_the_client_retransmits_it() throws IOException {
         long timeouts = office.client.counter("TcpExtTCPSynRetrans");
         for (String vip : Office.VIP.both()) {
             long refusals = office.near.counter("TcpOutRsts");
@@ -253,7 +253,7 @@ abstract class CrossFamilyCases {
     }
 
     @Test
-    void a_target_on_the_load_balancer_is_reached_at_a_host_address_and_at_a_loopback_address() throws Exception {
+    void a_target_on_the_load_balancer_itself_can_use_an_interface_address_or_a_loopback_address() throws Exception {
         for (String vip : Office.VIP.both()) {
             for (int port : List.of(TO_THIS_HOST, TO_LOOPBACK)) {
                 assertThat(seen(vip, port)).extracting(Seen::server).containsOnly("lb");
@@ -278,7 +278,7 @@ abstract class CrossFamilyCases {
     /** Runs last, because tracing switches packets to a slower code path, which other tests must not use. */
     @Test
     @Order(Integer.MAX_VALUE)
-    void the_trace_connections_and_explain_commands_show_both_the_ipv4_and_the_ipv6_addresses() throws IOException {
+    void cli_commands_show_both_the_ipv4_and_the_ipv6_addresses_of_a_translated_connection() throws IOException {
         Program trace = office.weir.startCommand("trace", "-n", "1000");
         trace.await(line -> line.contains("tracing"));
         Listed ipv4 = open(Site.VIP_V4);

@@ -39,8 +39,8 @@ class ResetBothEndsTest {
             """;
 
     /**
-     * The proxies of {@link #PROXIES} and three more. All have an idle timeout of 2 s, and all except "kept" reset idle
-     * connections.
+     * Extends {@link #PROXIES} with three more proxies. Every proxy has an idle timeout of 2 s. Every proxy except the
+     * one named "kept" resets idle connections.
      */
     private static final String RESETTING_IDLE =
             (PROXIES + """
@@ -81,7 +81,7 @@ class ResetBothEndsTest {
     @ParameterizedTest
     @ValueSource(strings = {"generic", "tc"})
     @Order(1)
-    void the_idle_timeout_resets_both_ends_and_frees_the_connection_slot_but_spares_an_active_connection(String xdpMode)
+    void the_idle_timeout_resets_both_ends_of_idle_connections_only_and_makes_room_for_new_ones(String xdpMode)
             throws IOException {
         configure(RESETTING_IDLE, xdpMode);
         assertThat(weir.attachedAs("eth0")).isEqualTo(xdpMode);
@@ -91,7 +91,7 @@ class ResetBothEndsTest {
         assertThat(console.get(explain + 8006).toString())
                 .contains("the target sees")
                 .doesNotContain("reset");
-        // These two are the oldest connections, so they would be the first to be reset by mistake.
+        // These two connections must not be reset. Open them first, so that a wrong idle timeout would hit them first.
         try (Conversation kept = Conversation.tcp(client, "192.0.2.80", 8006);
                 Conversation active = Conversation.tcp(client, "192.0.2.80", 8001)) {
             kept.seen();
@@ -126,7 +126,7 @@ class ResetBothEndsTest {
     @ParameterizedTest
     @CsvSource({"generic, client", "tc, server"})
     @Order(2)
-    void a_trace_of_a_target_shows_both_resets_of_an_idle_connection(String xdpMode, String answering)
+    void a_packet_trace_shows_the_rsts_sent_to_both_ends_of_an_idle_connection(String xdpMode, String answering)
             throws IOException {
         configure(PROXIES, xdpMode);
         boolean isClient = answering.equals("client");
@@ -157,7 +157,7 @@ class ResetBothEndsTest {
     /** Runs last, because it disconnects the client. */
     @Test
     @Order(3)
-    void a_reset_closes_both_ends_of_an_idle_connection_or_the_server_end_if_the_client_is_gone() throws IOException {
+    void resetting_an_idle_connection_closes_both_ends_and_works_even_if_the_client_is_gone() throws IOException {
         configure(PROXIES, "auto");
         Console console = new Console(balancer);
 

@@ -39,14 +39,14 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * The real BPF programs with their own maps. They are not attached to an interface: tests pass packets to them. Use
- * only from a thread inside {@link Surroundings}.
+ * this class only on a thread in the test's network namespace ({@link Surroundings}).
  */
 public final class DataPath implements AutoCloseable {
 
     /** The offset of gso_size in struct __sk_buff. */
     private static final int SKB_GSO_SIZE = 176;
 
-    // The offset and the size of cb in struct __sk_buff.
+    // The offset and the size of the field "cb" (control block) in struct __sk_buff.
     private static final int SKB_CONTROL_BLOCK = 48;
     private static final int CONTROL_BLOCK_BYTES = 20;
 
@@ -115,9 +115,9 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Changes the connection limit without loading the programs again. It applies from the next {@link #install}.
+     * Changes the connection limit without reloading the BPF programs. Takes effect at the next {@link #install}.
      *
-     * @param limit at most the initial limit or {@link Row#ROOMY}, whichever is greater
+     * @param limit must not exceed the greater of the initial limit and {@link Row#ROOMY}
      */
     public void resize(int limit) {
         if (limit != room) {
@@ -148,8 +148,8 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Adds an IP address to this host while {@code steps} runs. The BPF maps do not learn of the address, as would
-     * happen if Weir's control plane were not running.
+     * Adds an IP address to this host while {@code steps} runs. The address is not written to the BPF maps, which
+     * simulates a stopped control plane.
      */
     void withLocalAddress(IpAddress address, Runnable steps) {
         surroundings.change("ip route add local " + address + " dev lo table local");
@@ -160,7 +160,7 @@ public final class DataPath implements AutoCloseable {
         }
     }
 
-    /** Empties the flow table, but leaves the counters of targets. */
+    /** Empties the flow table, but does not reset the per-target counters. */
     public void forgetFlowsAlone() {
         tables.clearFlows();
         tables.pretend(0);
@@ -170,7 +170,7 @@ public final class DataPath implements AutoCloseable {
     /** Runs the flow expiry timer as often as possible until the work completes. Throws if the work fails. */
     void expireDuring(CompletableFuture<?> work) throws Exception {
         while (!work.isDone()) {
-            objects.startExpiry(); // a restart makes the timer scan the next part of the flow table sooner
+            objects.startExpiry(); // restarting the timer makes it fire early and scan more of the flow table
             try {
                 work.get(2, TimeUnit.MILLISECONDS);
             } catch (TimeoutException goesOn) {
@@ -228,7 +228,7 @@ public final class DataPath implements AutoCloseable {
         return run(hook, side, frame, 0);
     }
 
-    /** Runs a frame with a GSO size, which only TC programs see. A {@code segment} of 0 means no segmentation. */
+    /** Runs the data path on a frame. {@code segment} is the GSO segment size, or 0. Only TC programs see it. */
     public Outcome run(Hook hook, Side side, byte[] frame, int segment) {
         Counters before = last == null ? counters() : last;
         Passage passage = pass(hook, side, frame, segment);
@@ -262,9 +262,9 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Turns off the simulation of CHECKSUM_COMPLETE, in which the NIC supplies the packet's checksum. Use this if the
-     * programs resize packets. The kernel stops updating the checksum of a resized packet, but BPF_PROG_TEST_RUN would
-     * still verify it and fail.
+     * Stops simulating a NIC that supplies each packet's checksum (CHECKSUM_COMPLETE). Use this if the BPF programs
+     * resize packets. The kernel does not update that checksum after a resize, so BPF_PROG_TEST_RUN would find it wrong
+     * and fail.
      */
     public void forgetSums(boolean forgets) {
         forgetsSums = forgets;
@@ -282,7 +282,7 @@ public final class DataPath implements AutoCloseable {
         }
     }
 
-    /** Runs one program and does not read the counters. */
+    /** Runs only the BPF program of this hook on a frame, and returns the raw result. Does not read the counters. */
     public TestRun.Result hand(Hook hook, Side side, byte[] frame, int segment) {
         last = null;
         int index = surroundings.index(side);
@@ -310,8 +310,8 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Returns skb->cb as the last TC program left it. The kernel preserves skb->cb when a program injects the packet at
-     * ingress.
+     * Returns the contents of skb->cb after the most recent run of a TC program. The kernel preserves this field when a
+     * program redirects the packet to ingress.
      */
     byte[] controlBlock() {
         return Arrays.copyOfRange(lastContext, SKB_CONTROL_BLOCK, SKB_CONTROL_BLOCK + CONTROL_BLOCK_BYTES);
@@ -394,8 +394,8 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Returns the number of connections opened so far, by proxy and target. The map is slow to read, so it is reread
-     * only when the total in {@code targets} has changed.
+     * Returns the number of connections opened so far, by proxy and target. Reading these counts from their BPF map is
+     * slow, so they are cached until the total of the connection counters in {@code targets} changes.
      */
     private Map<String, Long> connections(Map<Integer, Map<Counters.Count, Long>> targets) {
         long count = targets.values().stream()

@@ -238,8 +238,8 @@ final class ForwardRows {
     }
 
     /**
-     * Returns a test case for a target that the data path cannot send to by itself. The client sends the same SYN
-     * twice. Each SYN must be translated and then left to the kernel's stack.
+     * Returns a test case in which the BPF programs cannot transmit to the target directly. The client sends the same
+     * SYN twice. Both must be translated and then passed to the kernel's stack.
      */
     private static Row toTarget(String sentence, Role target, Reason reason) {
         return Row.of(sentence, story -> {
@@ -257,9 +257,9 @@ final class ForwardRows {
     }
 
     /**
-     * Returns a test case in which the data path must leave packets of both directions to the kernel's stack. A reply
-     * must pass ingress without NAT. NAT would set its source to the VIP, and the stack drops incoming packets with
-     * that source.
+     * Returns a test case in which the data path must pass the packets of both directions to the kernel's stack.
+     * Replies must not be translated at ingress: their source would become the VIP, and the kernel drops incoming
+     * packets that have a local address as their source.
      */
     private static Row obstructed(String sentence, Reason reason, UnaryOperator<Packet> change) {
         return Row.of(sentence, story -> {

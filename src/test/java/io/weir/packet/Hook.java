@@ -1,13 +1,13 @@
 package io.weir.packet;
 
-/** The places where the data path gets packets. */
+/** The kernel hooks at which the data path's BPF programs receive packets. */
 public enum Hook {
     /** The XDP hook. After XDP_PASS, a packet continues to TC ingress ({@link #INGRESS}). */
     XDP(2, 1),
     INGRESS(-1, 2),
     /**
-     * TC egress, which sees the replies of this host's network stack. When this hook is tested, the clients' packets
-     * are sent to TC ingress.
+     * The TC egress hook, which sees the replies that this host's network stack sends. Tests of this hook send the
+     * clients' packets to TC ingress.
      */
     EGRESS(-1, 2);
 

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the retries of parallel connections from a client with stored session persistence. */
+/** Tests which target gets the retried SYNs when session persistence pins a client to a target that does not answer. */
 @KernelTest
 class PersistentRetryTest extends SurroundedTest {
 
@@ -22,7 +22,7 @@ class PersistentRetryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void parallel_connections_are_retried_at_the_same_target(Family family) {
+    void all_connections_of_a_persistent_client_are_retried_at_the_same_new_target(Family family) {
         run(family, story -> {
             openToSilentTarget(story);
 
@@ -32,7 +32,7 @@ class PersistentRetryTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(names = {"OTHER_TARGET", "THIRD_TARGET"})
-    void a_retry_goes_to_the_target_that_the_client_has_moved_to(Role moved) {
+    void a_retried_syn_goes_to_the_target_that_session_persistence_has_since_stored_for_the_client(Role moved) {
         run(Family.V4, story -> {
             openToSilentTarget(story);
             PoolRows.pool(story, options(), moved);
@@ -51,7 +51,7 @@ class PersistentRetryTest extends SurroundedTest {
         IntStream.rangeClosed(1, CONNECTIONS).forEach(port -> PoolRows.opens(story, port, TARGET));
     }
 
-    /** Retransmits all SYNs to a pool of three targets, and returns the distinct targets of their flows. */
+    /** Configures three targets, retransmits every SYN, and returns the distinct targets of the half-open flows. */
     private static List<Integer> targetsAfterRetry(Story story) {
         story.node(setup -> Pooling.inTurns(setup, TARGET, OTHER_TARGET, THIRD_TARGET));
         story.later(2);

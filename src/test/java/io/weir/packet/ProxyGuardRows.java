@@ -26,9 +26,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Test cases for guard probes. If the target may have closed its socket, a client's packet could open a new connection
- * there, without a PROXY header. So the data path sends a guard probe instead of the client's packet. The probe is an
- * empty SYN-ACK that tests whether the target still has the connection.
+ * Test cases for guard probes, which protect targets that expect the PROXY protocol. After a target has closed its
+ * socket, a client's packet could open a new connection there that has no PROXY header. If that is possible, the data
+ * path replaces the packet with a guard probe: an empty SYN-ACK that tests whether the old connection exists.
  */
 final class ProxyGuardRows {
 

@@ -23,9 +23,9 @@ import java.util.Set;
  * @param events whether flows are reported to user space
  * @param totals whether packets and bytes are counted per flow
  * @param buckets the number of flow table buckets in use
- * @param highWatermark the flow count at which the table counts as nearly full. From then on, new UDP flows stay half
- *     open. With this many TCP flows, a client's RST expires its flow early
- * @param full the maximum number of confirmed flows, which are flows that are no longer half open
+ * @param highWatermark the flow count at which the table counts as nearly full. At this count, new UDP flows stay half
+ *     open. If the TCP flows alone reach it, a flow that its client resets expires early
+ * @param full the maximum number of flows, not counting half-open ones
  * @param limits the rate limits for new connections
  * @param withheld the targets that accept no new connections. The value is true if the target keeps its existing UDP
  *     flows. All other targets accept connections, even if they are not in {@code slots}
@@ -55,7 +55,7 @@ public record Setup(
 
     public static final int ESTABLISHED_SECONDS = 300;
     public static final int UDP_SECONDS = 60;
-    /** How long an idle flow is kept while the flow table has free space. */
+    /** How long an idle flow stays in the flow table, as long as the table has free space. */
     public static final int TCP_MEMORY_SECONDS = 900;
 
     public static final int UDP_MEMORY_SECONDS = 120;
@@ -158,7 +158,7 @@ public record Setup(
         return Set.of(Protocol.TCP, Protocol.UDP);
     }
 
-    /** A timeout in jiffies. A quarter of a second is added, so that no test depends on the exact limit. */
+    /** Converts a timeout to jiffies. Adds a quarter of a second, so that no test lands exactly on the timeout. */
     public static long jiffies(int seconds) {
         return (long) seconds * HZ + HZ / 4;
     }
@@ -168,7 +168,7 @@ public record Setup(
         return 2 * role.ordinal() + family.ordinal();
     }
 
-    /** Gives a group these targets in round robin order, or no targets if the list is empty. */
+    /** Sets the targets of a target group, in round robin order. The list may be empty. */
     public Setup sending(int group, Role... targets) {
         return sending(group, Family.V4, targets).sending(group, Family.V6, targets);
     }

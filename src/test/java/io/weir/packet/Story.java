@@ -19,12 +19,12 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * Sends the packets of one test case through the data path. After each packet, the test case must state the expected
- * result, including all counter changes.
+ * Sends the packets of one test case through the data path. After each packet, the test case must assert what happened
+ * to the packet, including all counter changes.
  */
 public final class Story {
 
-    /** The first sequence numbers of both ends. */
+    /** The client's initial TCP sequence number. */
     public static final int CLIENT_ISN = 1000;
 
     public static final int TARGET_ISN = 0x7fff_fff0; // close to signed overflow, to test sequence number arithmetic
@@ -103,7 +103,7 @@ public final class Story {
         node(Tenants::added);
     }
 
-    /** Advances the time and runs the ClientHello timer. Checks that the timer generates exactly {@code nudges}. */
+    /** Advances the time and runs the ClientHello timeout timer. Asserts that it generates exactly these packets. */
     void ticksAfter(double seconds, Packet... nudges) {
         later(seconds);
         path.hellos().tick();
@@ -143,7 +143,7 @@ public final class Story {
         return Packet.between(family, from, to, new Transport.Udp(from.port(), to.port(), true, data));
     }
 
-    /** Sends a packet from the clients' side. */
+    /** Injects a packet on the interface that faces the clients. */
     public Step client(Packet packet) {
         return at(hook.forClients(), Side.CLIENTS, packet.frame());
     }
@@ -171,8 +171,8 @@ public final class Story {
     public Step at(Hook where, Side side, byte[] frame, int segment) {
         finish();
         DataPath.Outcome outcome = path.run(where, side, frame, segment);
-        // SNI routing uses SYN cookies, which depend on the time, so any TCP checksum can happen to be zero. XDP writes
-        // a zero checksum as 0xffff, so normalize that value to 0x0000.
+        // SNI routing uses time-dependent SYN cookies, so any packet's TCP checksum can be zero by chance. XDP writes a
+        // zero checksum as 0xffff. Convert that to 0x0000, so that the frame equals the expected one.
         if (binds) {
             byte[] usual = Transport.Tcp.withUsualZero(outcome.frame());
             outcome = new DataPath.Outcome(outcome.verdict(), usual, outcome.changed());
@@ -254,13 +254,13 @@ public final class Story {
         client(packet).sent(forwarded(packet));
     }
 
-    /** Adds a flow that is replicated from a peer. */
+    /** Adds a replica of a peer node's flow. */
     public void carriedByPeer(Role client, Role vip, Role target, int protocol) {
         FlowRecord flow = PeerFlows.flow(family, client, vip, target, protocol);
         assertThat(path.shadows().put(PeerFlows.PEER, List.of(flow)).stored()).isEqualTo(1);
     }
 
-    /** Adds a flow between CLIENT and TARGET that is replicated from a peer. */
+    /** Adds a replica of a peer node's flow between CLIENT and TARGET. */
     public void carriedByPeer(int protocol) {
         carriedByPeer(Role.CLIENT, Role.VIP, Role.TARGET, protocol);
     }
@@ -288,7 +288,7 @@ public final class Story {
                 Optional.empty()));
     }
 
-    /** Checks that the test case has stated the expected result of its last packet. */
+    /** Fails unless the test case has asserted what happened to the last packet that it sent. */
     void finish() {
         assertThat(open).as("a packet whose fate is not said").isNull();
     }

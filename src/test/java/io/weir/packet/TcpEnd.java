@@ -12,8 +12,8 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * A minimal TCP endpoint that checks a stream. It never retransmits acknowledged data, and fails on any byte or
- * sequence number that the other end cannot have sent. A FIN occupies the offset after the last byte.
+ * A minimal TCP endpoint that verifies the stream that it receives. It fails the test on any byte or sequence number
+ * that the other end cannot have sent. It never retransmits acknowledged data. A FIN counts as one extra byte.
  */
 final class TcpEnd {
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests how the cluster chooses the nodes that run a target's health checks. */
 class CheckShareTest {
 
-    /** These expected values must never change, because all versions must agree on which nodes check a target. */
+    /** Never change the expected values: nodes that run different versions must agree on who checks each target. */
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
@@ -34,7 +34,7 @@ class CheckShareTest {
                 "lb-1 lb-2 lb-3 lb-4 lb-5 | 3 | lb-1 lb-3 lb-5",
                 "lb-1 lb-2 lb-3 lb-4 lb-5 | 9 | lb-1 lb-2 lb-3 lb-4 lb-5",
             })
-    void the_choice_of_checking_nodes_is_stable_across_versions(String nodes, int count, String checkers) {
+    void all_versions_choose_the_same_nodes_to_check_a_target(String nodes, int count, String checkers) {
         ProxyTarget target = new ProxyTarget("web", Endpoint.parse("10.0.0.1:80"));
 
         assertThat(CheckShare.checkers(target, names(nodes), count))

@@ -23,7 +23,7 @@ class DnsCacheFileTest {
     }
 
     @Test
-    void only_names_with_addresses_are_written_and_read_back() throws Exception {
+    void the_dns_cache_file_stores_only_host_names_that_have_addresses() throws Exception {
         DnsCacheFile file = new DnsCacheFile(directory.resolve("new").resolve("names"));
         SortedMap<String, List<IpAddress>> names = new TreeMap<>();
         names.put("web.test", addresses("10.0.0.1", "2001:db8::1"));
@@ -40,7 +40,7 @@ class DnsCacheFileTest {
     }
 
     @Test
-    void only_damaged_lines_are_skipped() throws Exception {
+    void damaged_lines_in_the_dns_cache_file_are_skipped_and_the_other_lines_are_read() throws Exception {
         Path path = directory.resolve("names");
         byte[] text = ("a.test 10.0.0.1\nb.test\nc.test 10.0.0.999\n\n\u0000\u00ff d\ne/f 10.0.0.2\na.test 10.0.0.3\n"
                         + "g.test 10.0.0.4 2001:db8::4\nh.test 10.0.0")
@@ -62,7 +62,7 @@ class DnsCacheFileTest {
     }
 
     @Test
-    void names_and_addresses_are_limited_in_number() throws Exception {
+    void the_dns_cache_file_limits_the_number_of_names_and_of_addresses_per_name() throws Exception {
         DnsCacheFile file = new DnsCacheFile(directory.resolve("names"));
         SortedMap<String, List<IpAddress>> names = new TreeMap<>();
         List<IpAddress> many = IntStream.range(0, 300)

@@ -75,7 +75,7 @@ class HostsFileTest {
 
         Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.7 ")); // the file size does not change
         assertThat(file.addresses("web")).hasToString("[10.0.0.7]");
-        Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.8 ")); // same size, possibly same mtime
+        Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.8 ")); // now the mtime may not change either
         assertThat(file.addresses("web")).hasToString("[10.0.0.8]");
 
         Path next = directory.resolve("next");
@@ -89,7 +89,7 @@ class HostsFileTest {
     }
 
     @Test
-    void a_directory_or_binary_garbage_does_not_break_lookups() throws IOException {
+    void lookups_tolerate_a_hosts_file_that_is_a_directory_or_contains_binary_garbage() throws IOException {
         assertThat(new HostsFile(directory).addresses("web")).isEmpty();
 
         Files.write(path, new byte[] {(byte) 0xff, (byte) 0xfe, 0, '\n', (byte) 0xc3, '\n'});

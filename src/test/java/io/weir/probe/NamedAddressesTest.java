@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests which addresses of a host name are used after a series of DNS answers. In the table, commas separate the
+ * Tests which addresses of a host name are used after a series of DNS answers. In the test table, commas separate the
  * answers. Each address is written as its last byte, and {@code -} is an empty answer. An answer that starts with
  * address 0 is treated as the name's complete address list. Any other answer may list only some of the addresses.
  */

@@ -57,7 +57,7 @@ class LogFormatTest {
     }
 
     @Test
-    void a_line_in_common_log_format_has_the_standard_fields_and_four_more() {
+    void a_line_in_common_log_format_has_four_extra_fields_after_the_standard_ones() {
         assertThat(LogFormat.commonLog(plain(Events.closed(4711)), ZONE))
                 .isEqualTo("192.0.2.9 - web [04/Mar/2026:00:06:07 -0500] \"TCP 192.0.2.80:80 10.0.0.1:8080\" fin 70000"
                         + " 512 6 7 1234");

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** The features from which random scenarios are built, and the rules for combining them. */
+/** The features that the system tests combine at random into scenarios, and the rules for combining them. */
 enum Feature {
     ONE_SWITCH(Kind.NETWORK),
     GATEWAY(Kind.NETWORK),
@@ -130,7 +130,7 @@ enum Feature {
     enum Kind {
         NETWORK,
         SITE,
-        /** A feature of the site that the last release does not support. */
+        /** Like SITE, but not supported by the previous release of Weir. */
         NEWER_SITE,
         EVENT,
         /** A fault in a node's files or configuration revisions. */
@@ -139,7 +139,7 @@ enum Feature {
         FAMILY,
         OPTION,
         TRAFFIC,
-        /** An option that the last release does not support. */
+        /** Like OPTION, but not supported by the previous release of Weir. */
         NEWER_OPTION;
 
         List<Feature> features() {
@@ -203,12 +203,12 @@ enum Feature {
     private List<Feature> excludes() {
         return switch (this) {
             // With BGP, the VIPs are routed to the nodes and not assigned to them. That rules out NO_ADDRESS,
-            // LOCAL_ADDRESS, CLIENTS_ON_NODES and TWO_MASTERS. SOURCE_ADDRESSES is excluded because each node already
-            // has its own source addresses. NAT is excluded because the servers would need connection marks to route
-            // each reply back through the right node.
+            // LOCAL_ADDRESS, CLIENTS_ON_NODES and TWO_MASTERS. SOURCE_ADDRESSES would add nothing, because a BGP setup
+            // already gives each node its own source addresses. With NAT, the servers would need connection marks to
+            // route each reply back through the right node.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
-            // In DSR mode, Weir rejects all of these features except SERVER_RESETS. That feature is excluded because a
-            // server's RST bypasses Weir, so Weir would count the connection as open for minutes.
+            // In DSR mode, Weir rejects all of these features except SERVER_RESETS. SERVER_RESETS is excluded because a
+            // server's RST bypasses Weir, which would then count the connection as open for minutes.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
             // With two VRRP masters, the VIP is a local address on both nodes. A packet that one node sends to the VIP
             // therefore never reaches the other node.
@@ -220,8 +220,8 @@ enum Feature {
             // CLIENTS_ON_NODES makes Weir listen on the loopback interface, which does not support native XDP.
             case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
             case PER_DATAGRAM -> List.of(HASHED_PERSISTENCE, STORED_PERSISTENCE);
-            // The router may send the replies of a server on a node back to that same node. The node does not trust
-            // those replies, so it misses the server's FIN; see docs/full-nat.md.
+            // If a server runs on a node, the router may send its replies back to that node. Weir does not trust such
+            // replies, so it would miss the server's FIN; see docs/full-nat.md.
             case SOURCE_NETWORKS -> List.of(SERVERS_ON_NODES);
             case RELOAD -> List.of(REVISION);
             case NO_ADDRESS -> List.of(LOCAL_ADDRESS);

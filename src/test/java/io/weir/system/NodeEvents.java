@@ -112,8 +112,8 @@ record NodeEvents(Site site, History history) {
     }
 
     /**
-     * Whether a connection's client, server or NAT source address belongs to a node's host. A NAT source address from
-     * {@code :source-networks} belongs to no host, because BGP can route it to any node.
+     * Whether a connection depends on this node's host, because the host has the connection's client, server or NAT
+     * source address. A source address from {@code :source-networks} does not count, as BGP can route it to any node.
      */
     private boolean dependsOn(Node node, Connection connection) {
         Connection.Plan plan = connection.plan;
@@ -128,8 +128,8 @@ record NodeEvents(Site site, History history) {
 
     /**
      * Cuts one node off from the cluster until it declares a peer dead. If {@code twoMasters} is true, the VRRP backup
-     * also takes the VIPs meanwhile, so that two nodes hold them (split brain). Some neighbours then have to ask
-     * for the VIPs' MAC addresses.
+     * takes the VIPs too, so that two nodes hold them (split brain). The test then flushes the neighbour tables of some
+     * hosts, so that they resolve the VIPs again.
      */
     void split(boolean twoMasters) {
         Node node = site.steering.active();
@@ -144,9 +144,9 @@ record NodeEvents(Site site, History history) {
             Node second = vrrp.backup();
             vrrp.claim(second);
             history.log(second + " takes the VIPs too");
-            // Flush the neighbour tables of either the clients' side or the servers' side, so that the two sides can
-            // end up using different masters. If all hosts asked again, they would all get the same two answers and
-            // choose the same master.
+            // Flush the neighbour tables on only one side, the clients' or the servers', so that the two sides can end
+            // up using different VRRP masters. If both sides repeated their ARP requests, they would get the same
+            // replies and choose the same master.
             site.network.flushNeighbourTables(site.scenario.seed() % 2 == 0);
             resolve = () -> vrrp.yieldTo(second);
         }

@@ -27,7 +27,6 @@ final class Site {
     final History history;
     final Network network;
 
-    /** The directory with the files of all nodes. */
     final Path directory;
 
     final List<Node> nodes = new ArrayList<>();
@@ -95,7 +94,7 @@ final class Site {
         server(service, number).listen(host);
     }
 
-    /** Whether clients that run on this node's host can currently connect to the VIPs. */
+    /** Whether test clients that run on the same host as this node can currently connect to the VIPs. */
     boolean isInService(Node node) {
         return inService.contains(node);
     }

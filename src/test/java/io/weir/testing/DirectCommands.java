@@ -34,12 +34,12 @@ public final class DirectCommands {
         return new Result(status, output.toString(), errors.toString());
     }
 
-    /** Like {@link #commandLine}, but returns at once. The result has no process ID. */
+    /** Like {@link #commandLine}, but runs the command on a new thread. The returned Process has no process ID. */
     public static Process start(Path namespace, String... arguments) {
         return new CommandThread(namespace, arguments);
     }
 
-    /** Runs the code behind a command that takes {@code --pin-path} in the node's network namespace. */
+    /** Enters a network namespace, and calls {@code command} on the data path that is pinned under {@code pins}. */
     public static <T> T run(Path namespace, Path pins, Function<PinnedNode, T> command) {
         return in(namespace, () -> command.apply(new LocalServices().pinned(pins)));
     }

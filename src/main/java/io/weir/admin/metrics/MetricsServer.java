@@ -26,7 +26,7 @@ public final class MetricsServer implements AutoCloseable {
     /** One thread for each scrape in progress, and two for the sockets. Idle threads exit. */
     private static final int THREADS = CONNECTIONS + 2;
 
-    /** A connection's timeout restarts if at least this many bytes were sent during the last timeout period. */
+    /** A connection is kept open past its timeout as long as it sends at least this many bytes per timeout period. */
     private static final long PROGRESS_BYTES = 8 << 20;
 
     private final Server server;

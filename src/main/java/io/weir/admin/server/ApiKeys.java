@@ -58,7 +58,7 @@ final class ApiKeys {
             }
             return text;
         } catch (NoSuchFileException missing) {
-            // Omit the cause, whose message has the path: the user may have given the key itself as the path.
+            // Omit the cause: its message contains the path, and the user may have put the secret key there by mistake.
             throw new IllegalStateException(what + " does not exist: create it, " + ALLOWED);
         } catch (AccessDeniedException e) {
             throw new IllegalStateException(what + " " + KeyFile.NOT_READABLE, e);
@@ -75,7 +75,6 @@ final class ApiKeys {
         return Arrays.equals(full, other.full) && Arrays.equals(readOnly, other.readOnly);
     }
 
-    /** The rights of a caller with this key. */
     Grant grant(String key) {
         byte[] digest = Hashes.sha256(key);
         boolean isFull = MessageDigest.isEqual(digest, full);

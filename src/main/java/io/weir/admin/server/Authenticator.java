@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides who may call the API. If no key is configured, only callers on this host are allowed. Binding to a loopback
- * address does not ensure that: the sysctl {@code route_localnet} lets other hosts on the LAN reach 127.0.0.1. This
+ * Decides who may call the API. If no key is configured, only callers on this host are allowed. Binding to loopback is
+ * not enough for this, because the sysctl {@code route_localnet} lets other hosts on the LAN reach 127.0.0.1. This
  * class also blocks cross-origin and DNS rebinding requests from untrusted web pages in the operator's browser.
  */
 final class Authenticator {
@@ -77,7 +77,7 @@ final class Authenticator {
                 .orElseThrow(() -> unauthorized(
                         Reason.NO_KEY, caller, "send a key: X-API-Key: KEY, or Authorization: Bearer KEY"));
         Grant grant = guesses.grant(caller.address(), key, keys, System.nanoTime())
-                // Throttle local callers instead of blocking them, or any local user could lock the operator out.
+                // After too many wrong keys, only throttle a local caller. A block would lock out the operator too.
                 .or(() -> Optional.of(caller.address()).filter(isOwn).map(_ -> guesses.grantThrottled(key, keys)))
                 .orElseThrow(() -> {
                     refused.add(Reason.TOO_MANY_WRONG_KEYS, caller.address());
@@ -179,7 +179,7 @@ final class Authenticator {
                 .isPresent();
     }
 
-    /** The host of a Host header, without the port and the brackets. */
+    /** Extracts the host from an HTTP Host header, without the port and without the brackets of an IPv6 address. */
     private static String hostOf(String header) {
         try {
             String host = URI.create("http://" + header).getHost();

@@ -12,11 +12,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Distinguishes a slow request from a frozen node, whose kernel still accepts connections. A short timeout cannot do
- * that, because some valid requests take a minute. Instead, the node is probed while a request is pending.
- *
- * @param interval the delay before each probe
- * @param timeout how long to wait for the answer to a probe
+ * Probes a node while a request is pending, to detect that its process is frozen. The kernel of a frozen node still
+ * accepts connections, and a short timeout would not work, because some valid requests take a minute.
  */
 record FrozenNodeDetector(Duration interval, Duration timeout) {
 

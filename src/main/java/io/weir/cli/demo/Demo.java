@@ -46,7 +46,7 @@ public final class Demo implements AutoCloseable {
     private final LockFile.Held lock = acquire(LOCK);
     private final Path config;
 
-    /** Prepares the demo. Fails if another demo is running. */
+    /** Fails if another demo is running. */
     public Demo(PrintStream out) {
         this.out = out;
         try {
@@ -264,8 +264,8 @@ public final class Demo implements AutoCloseable {
     }
 
     /**
-     * Handles Ctrl-C: interrupts the demo's thread, and waits until that thread has cleaned up. If another thread
-     * cleaned up, the demo's thread could still create resources afterwards.
+     * Handles Ctrl-C: interrupts the demo's thread, and waits until it has cleaned up. Cleaning up here instead would
+     * race with the demo's thread, which could still be creating resources.
      */
     private void interrupt(Thread mainThread) {
         if (removed.getCount() > 0) {

@@ -130,7 +130,7 @@ public final class Doctor {
     }
 
     private void host(Desired desired) {
-        // If this user cannot read a key file, the service's user still might. So skip the key file checks.
+        // Skip the key file checks if this user cannot read a key file, because Weir's service user may be able to.
         boolean hidesKeys = !isPrivileged
                 && ServiceChecks.keyFiles(desired.settings().control())
                         .anyMatch(file -> !Files.isReadable(file) && !Files.notExists(file));
@@ -141,7 +141,7 @@ public final class Doctor {
         }
     }
 
-    /** The PID of the running node that uses this configuration's pin path. */
+    /** Returns the PID of the Weir process that uses this configuration's BPF pin path, if one is running. */
     private Optional<Long> node(Desired desired) {
         return isPrivileged ? PinLock.holder(desired.settings().pinPath()) : Optional.empty();
     }

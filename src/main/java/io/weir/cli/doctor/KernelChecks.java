@@ -40,7 +40,7 @@ public record KernelChecks(Path root) {
                 .orElse(good("kernel " + version + " with BPF, its JIT and BTF")));
     }
 
-    /** Reports an unsynchronized clock as a warning only. It does not affect traffic, only the times in logs. */
+    /** An unsynchronized clock is only a warning, because it affects log timestamps but not traffic. */
     public static Finding clock(boolean isSynchronised) {
         return isSynchronised
                 ? good("the clock is synchronised")

@@ -41,7 +41,7 @@ final class RouteChecks {
      *
      * @param via the interface that leads to the backend
      * @param direct a probe from this host's own address, which shows whether the backend replies at all
-     * @param clients probes from simulated clients, one in the listener's network and one behind a router, if possible
+     * @param clients probes that use a client's source address: if possible, one on-link and one behind a router
      */
     private record Trial(Backend backend, String via, Optional<SynProbe> direct, List<SynProbe> clients) {}
 
@@ -126,15 +126,15 @@ final class RouteChecks {
                 + " through another router, or not at all: make "
                 + (vrrp.isUsed() ? "the address that moves with the VIP" : "this host")
                 + " its default gateway; 'ip route get " + clients.getFirst() + "' on the backend shows the route";
-        // A reply that misses this host is only a warning if that may be intended. For example, the service may have no
+        // If a reply bypasses this host, only warn if that may be intended. For example, the service may have no
         // clients behind routers, or ECMP may have routed the reply through a peer node.
         boolean mayBeIntended = othersComeBack || REMOTE_CLIENTS.containsAll(clients) || (hasPeers && !vrrp.isUsed());
         return mayBeIntended ? warning(text) : problem(text);
     }
 
     /**
-     * Whether the backend's reply returned through this host. A reply on a client-facing interface has bypassed this
-     * host's NAT, so it counts only if that interface also leads to the backend.
+     * Whether the backend's reply returned through this host. A reply that arrived on a client-facing interface has
+     * already bypassed NAT, so it does not count, unless the backend is on that interface too.
      */
     private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
         return arrivedOn.contains(trial.via())

@@ -43,7 +43,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
 
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** How many times to poll for an ARP reply. The total wait lets the kernel retransmit its ARP request. */
+    /** How many times to poll for an ARP reply. The polls last long enough for the kernel to repeat its request. */
     private static final int ANSWER_POLLS = 12;
 
     private static final NetworkdChecks NETWORKD = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
@@ -59,7 +59,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
             if (held.isPresent()) {
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on "
                         + held.get().interfaceName()));
-                if (fifo().isEmpty()) { // with a notify FIFO, a later check covers the VIPs in keepalived.conf
+                if (fifo().isEmpty()) { // if keepalived's notify FIFO is configured, a later check does this
                     NETWORKD.of(vip, held.get().interfaceName(), HeldVips.hasVrrpSocket())
                             .ifPresent(findings::add);
                 }
@@ -276,7 +276,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                                 + ", and remove it from the network configuration"));
     }
 
-    /** Checks that the firewall accepts VRRP adverts. An instance's first VIP decides between IPv4 and IPv6. */
+    /** Checks that the firewall accepts each VRRP instance's adverts, in the address family of its first VIP. */
     private static Stream<Finding> adverts(KeepalivedFile file) {
         Obstacles obstacles = Obstacles.ofThisHost();
         return file.interfaces().entrySet().stream()

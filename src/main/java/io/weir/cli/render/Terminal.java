@@ -36,7 +36,7 @@ public final class Terminal implements AutoCloseable {
     private final String before;
     private final Thread restore = Thread.ofPlatform().unstarted(this::restore);
 
-    /** @param before the old modes, as printed by {@code stty -g} */
+    /** @param before the terminal settings to restore on close, as printed by {@code stty -g} */
     private Terminal(String before) {
         this.before = before;
         Runtime.getRuntime().addShutdownHook(restore);
@@ -57,7 +57,7 @@ public final class Terminal implements AutoCloseable {
         return stty(List.of("-g")).map(Terminal::new);
     }
 
-    /** The output of stty(1); empty if it fails. */
+    /** Runs stty(1) and returns its output, or empty if it fails. */
     private static Optional<String> stty(List<String> words) {
         List<String> command = new ArrayList<>(List.of("stty"));
         command.addAll(words);
@@ -80,7 +80,7 @@ public final class Terminal implements AutoCloseable {
                 keys.add(key);
             }
         } catch (IOException gone) {
-            // The input was closed, so there are no more keys to read.
+            // Standard input was closed, so there are no more keys to read.
         }
     }
 
@@ -95,7 +95,7 @@ public final class Terminal implements AutoCloseable {
     /** Redraws the screen. The lines must fit the current window size. */
     public void draw(List<String> lines) {
         StringBuilder page = new StringBuilder(
-                TOP_LEFT); // erase each line first, as erasing after a full-width line removes its last character
+                TOP_LEFT); // erase a line before writing it: erasing afterwards would clip a full-width line
         for (int i = 0; i < lines.size(); i++) {
             page.append(i == 0 ? "" : "\r\n").append(REST_OF_LINE).append(ControlCharacters.replaceAll(lines.get(i)));
         }
@@ -103,7 +103,7 @@ public final class Terminal implements AutoCloseable {
         out.flush();
     }
 
-    /** The next key; empty if none is pressed within the timeout. */
+    /** Returns the next key press, or empty if there is none within the timeout. */
     public Optional<Integer> key(Duration timeout) throws InterruptedException {
         return Optional.ofNullable(keys.poll(timeout.toNanos(), TimeUnit.NANOSECONDS));
     }

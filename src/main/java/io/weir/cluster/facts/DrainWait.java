@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  */
 public final class DrainWait {
 
-    /** The minimum time for which a drain waits for a dead peer, so that other nodes can take over its flows. */
+    /** After a peer dies, a drain waits at least this long, so that other nodes can take over the peer's flows. */
     static final long MIN_HOLD_MS = 10_000;
 
     private boolean isShared;
@@ -34,7 +34,7 @@ public final class DrainWait {
     private final FactListener listener;
     private final DrainCounts drainCounts = new DrainCounts();
 
-    /** Maps each live peer to whether it shares its drains with the cluster. */
+    /** For each live peer, whether it takes part in cluster-wide drains. */
     private final Map<NodeId, Boolean> living = new TreeMap<>();
 
     /** Maps each dead or departed peer to the time at which drains stop waiting for its connections. */
@@ -68,12 +68,12 @@ public final class DrainWait {
         holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());
     }
 
-    /** Sets the predicate that says whether some of a peer's replicated flows still wait to be taken over. */
+    /** Sets the test for whether a peer still has flows that no other node has taken over. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         isHeld = held;
     }
 
-    /** Restores drains after a restart. Each drain waits for the given peers until they rejoin or time out. */
+    /** Restores the drains after a restart. They wait for each given peer until it rejoins or the wait times out. */
     void restore(Set<NodeId> peers, Conditions conditions, long now) {
         participants = peers;
         if (isShared) {
@@ -85,7 +85,7 @@ public final class DrainWait {
                         (target, drain) -> counted(Map.of(target, drain.course().current())));
     }
 
-    /** Adds a peer that joined or restarted. The peer is assumed to share drains until it reports otherwise. */
+    /** Adds a peer that joined or restarted. Until it reports otherwise, it is assumed to take part in drains. */
     void up(NodeId id) {
         living.put(id, true);
         departed.remove(id);
@@ -103,7 +103,7 @@ public final class DrainWait {
         gone(id, now + holdMs);
     }
 
-    /** Handles a peer's clean shutdown. Drains wait longer than after a crash, as its flows are taken over later. */
+    /** Handles a peer's clean shutdown. Its flows are taken over later than after a crash, so drains wait longer. */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);
     }
@@ -138,7 +138,7 @@ public final class DrainWait {
         }
     }
 
-    /** Records how many connections this node still has to each drained target, and sends the counts to the peers. */
+    /** Records this node's remaining connections to each draining target, and sends the counts to the peers. */
     public void counted(Map<ProxyTarget, Long> remaining) {
         List<Count> counts = new ArrayList<>();
         new TreeMap<>(remaining)

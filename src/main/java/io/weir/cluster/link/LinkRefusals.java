@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Counts refusals by reason, and logs each reason at most once a minute. */
+/** Counts refused cluster connections by reason, and logs each reason at most once a minute. */
 final class LinkRefusals {
 
     private static final Logger LOG = LoggerFactory.getLogger(LinkRefusals.class);

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 /** A node's storage for configuration revisions. Each revision is stored atomically. */
 public interface RevisionStore {
 
-    /** All revisions, each with the time at which it was stored here, in milliseconds since 1970. */
+    /** Returns all configuration revisions, each with the time at which this node stored it (Unix milliseconds). */
     Map<Header, Long> list();
 
     /** The ids of revisions whose files could not be read. */
@@ -53,7 +53,7 @@ public interface RevisionStore {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // The stored fallback id can be stale after a full disk, so replace it with the revision that ran last.
+        // A full disk may have prevented an update of the fallback id, so prefer the id of the revision that ran last.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

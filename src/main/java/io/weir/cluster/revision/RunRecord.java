@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records which revision a node runs. The record is separate from the revision files, so it reveals their loss.
+ * Records which configuration revision a node runs, in separate files, so that lost revision files can be detected.
  *
  * <pre>
  * weir-running 1
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * the revision
  * </pre>
  *
- * @param onDisk a persistent file with only the revision's header. It is overwritten in place, to work on a full disk
+ * @param onDisk a persistent file with only the revision's header. Overwritten in place, as the disk may be full
  * @param runtimeCopy a file that has the whole revision but does not survive a reboot
  * @param isAdopted whether an earlier process left its BPF programs pinned. If not, {@code runtimeCopy} is stale
  */
@@ -52,7 +52,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
             return verified(stored);
         }
 
-        /** Rebuilds a lost revision from its recorded header and the text of another revision with the same content. */
+        /** Rebuilds a revision whose file was lost, from the recorded header and the given configuration text. */
         Optional<Revision> withText(String text) {
             return verified(headerOf(stored) + text);
         }
@@ -122,7 +122,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
         }
     }
 
-    /** Deletes a file that could not be updated. Its stale content would make the node start an older revision. */
+    /** Deletes a record file after a failed write, or the node would start with an older configuration revision. */
     private static void discard(Path file, IOException failed) {
         LOG.warn("cannot record the running revision in {}: {}", file, failed.getMessage());
         lineFile(file).remove();

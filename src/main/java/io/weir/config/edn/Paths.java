@@ -1,6 +1,6 @@
 package io.weir.config.edn;
 
-/** Builds paths of values for errors, as in {@code proxies[0].default-target[1].weight}. */
+/** Builds the location of a value for error messages, such as {@code proxies[0].default-target[1].weight}. */
 public final class Paths {
 
     private Paths() {}

@@ -3,7 +3,7 @@ package io.weir.config.importer;
 
 import java.nio.file.Path;
 
-/** A line of an input file, counted from 1. */
+/** A file name and a line number, which starts at 1. */
 record Line(Path file, int number) {
 
     @Override

@@ -12,9 +12,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * An ordered list of rules in which the first match wins. The rules are indexed by the IP prefixes and names in their
- * conditions. {@link Routing} runs one query per name and prefix, so the total time would be quadratic without an
- * index.
+ * An ordered list of rules in which the first match wins. The rules are indexed by the IP prefixes and host names in
+ * their conditions. Without this index, an import would take quadratic time, because {@link Routing} searches the list
+ * once for every prefix and host name.
  */
 final class RuleList<T> {
 
@@ -51,8 +51,8 @@ final class RuleList<T> {
     }
 
     /**
-     * Returns the result of the first matching rule. Evaluating an unsupported condition throws an exception, so the
-     * rules after the match must not be evaluated.
+     * Returns the result of the first matching rule. Rules after the match are never evaluated. This matters because
+     * evaluating a condition that the importer does not support throws an exception.
      */
     Optional<T> first(Connection connection) {
         List<List<Rule<T>>> candidates = candidates(connection);

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Shared value types. They are in their own class to avoid static initialization cycles between the key classes. */
+/** Value types that several key classes use. Having them here avoids static initialization cycles. */
 final class CommonKinds {
 
     static final String NAMES = "names are 1 to 64 of A-Z a-z 0-9 . _ -";
@@ -54,7 +54,6 @@ final class CommonKinds {
         }
     }
 
-    /** Whether the value looks like a range rather than a single port. */
     static boolean isRange(Value value) {
         return value.edn() instanceof Edn.Text(String text, int _) && text.matches("[0-9\\s]+-[0-9\\s]+");
     }

@@ -54,7 +54,7 @@ public interface Kind<T> extends Reader<T> {
         };
     }
 
-    /** Returns this value type with an extra validation rule, which either reports an error or returns the value. */
+    /** Adds a validation rule to this value type. The rule must either report an error or return the value. */
     default Kind<T> checked(BiFunction<Value, T, Optional<T>> rule) {
         return of(value -> read(value).flatMap(found -> rule.apply(value, found)), this::write, this::schema);
     }
@@ -184,8 +184,8 @@ public interface Kind<T> extends Reader<T> {
     }
 
     /**
-     * Accepts a string and converts it with {@code parser}. If the parser throws, its message is reported. The hint
-     * {@code allowed} is appended, unless the exception is an {@link AdvisingException}.
+     * Accepts a string and converts it with {@code parser}. If the parser throws, the error consists of the exception's
+     * message and the hint {@code allowed}. The hint is omitted for an {@link AdvisingException}, which has its own.
      */
     static <T> Kind<T> parsed(Function<String, T> parser, Function<T, Object> writer, String allowed) {
         Reader<T> reader = value -> {
@@ -289,12 +289,12 @@ public interface Kind<T> extends Reader<T> {
                 () -> JsonSchema.type("object", "additionalProperties", kind.schema()));
     }
 
-    /** Returns a value type that converts with {@code forth} after parsing, and with {@code back} before output. */
+    /** Derives a value type from this one: {@code forth} converts parsed values, and {@code back} reverses that. */
     default <U> Kind<U> as(Function<T, U> forth, Function<U, T> back) {
         return of(value -> read(value).map(forth), found -> write(back.apply(found)), this::schema);
     }
 
-    /** Accepts a value either in a plain form or as a map. {@code isMap} chooses the form for output. */
+    /** Accepts a value in a short form or as a map. On output, {@code isMap} decides which form is written. */
     static <T> Kind<T> orMap(Kind<T> plain, Kind<T> map, Predicate<T> isMap) {
         return of(
                 value -> (value.edn() instanceof Edn.Table ? map : plain).read(value),
@@ -302,7 +302,6 @@ public interface Kind<T> extends Reader<T> {
                 () -> Map.of("oneOf", List.of(plain.schema(), map.schema())));
     }
 
-    /** Accepts a vector without duplicates. */
     static <T> Kind<List<T>> distinct(Kind<T> kind, String allowed) {
         Reader<List<T>> reader = value -> {
             Set<T> seen = new HashSet<>();
@@ -314,7 +313,6 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, any::write, any::schema);
     }
 
-    /** Restricts a vector type to non-empty vectors. */
     static <T> Kind<List<T>> atLeastOne(Kind<List<T>> kind, String allowed) {
         Kind<List<T>> some = kind.checked((value, found) ->
                 found.isEmpty() ? value.refuse("found an empty vector; " + allowed) : Optional.of(found));

@@ -74,7 +74,7 @@ public final class Section {
         return value.isEmpty() ? Optional.empty() : reader.read(value.get());
     }
 
-    /** Reads a key. Returns the inherited value {@code fallback} if the key is missing, and empty if it is nil. */
+    /** Reads a key whose value can be inherited. Returns {@code fallback} if it is missing, and empty if it is nil. */
     <T> Optional<T> inherited(String key, Reader<T> reader, Optional<T> fallback) {
         Optional<T> own = maybe(key, reader);
         return entries.containsKey(key) ? own : fallback;

@@ -1,5 +1,5 @@
 /**
- * The framework for declaring a key once, with its type, default and description. Reading, writing and the JSON schema
- * follow from the declaration: see {@link io.weir.config.schema.Keys}. The keys themselves are in {@code config.keys}.
+ * The framework for declaring configuration keys with a type, default and description. Parsing, output and the JSON
+ * schema are derived from that; see {@link io.weir.config.schema.Keys}. The declarations are in {@code config.keys}.
  */
 package io.weir.config.schema;

@@ -58,7 +58,7 @@ public final class AbiCheck {
         return HASH;
     }
 
-    /** Describes each type. Keep the text stable: newer versions find the directory of pinned maps by its hash. */
+    /** Describes each type as text. Keep the format stable, as its hash names the directory of the pinned maps. */
     private static Map<String, String> describe(Btf types) {
         Map<String, String> descriptions = new LinkedHashMap<>();
         for (String name : NAMES) {

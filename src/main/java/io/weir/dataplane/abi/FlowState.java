@@ -29,7 +29,7 @@ public enum FlowState {
         return this == ESTABLISHED || this == CLOSING || this == SILENT;
     }
 
-    /** Whether the flow may be evicted: it is half open, or was established while the table was full (GUEST). */
+    /** Whether the flow counts as half open and may be evicted. GUEST flows do, as the table had no room for them. */
     public boolean isHalfOpen() {
         return switch (this) {
             case SYN_SENT,

@@ -48,7 +48,7 @@ public final class ServiceAbi {
         private Service() {}
     }
 
-    /** The key of a source route: a proxy and a client address prefix. */
+    /** The map key of a source route, which consists of a proxy and a client address prefix. */
     public static final class RouteKey {
         public static final Layout LAYOUT = Layout.of("route_key");
         public static final Field PREFIX_LENGTH = LAYOUT.field("prefix_length");
@@ -58,7 +58,7 @@ public final class ServiceAbi {
         private RouteKey() {}
     }
 
-    /** The value of a route: the group of targets that the route's clients are sent to. */
+    /** The map value of a source route. It names the target group that serves the matching clients. */
     public static final class Route {
         public static final Layout LAYOUT = Layout.of("route");
         public static final Field GROUP = LAYOUT.field("group");

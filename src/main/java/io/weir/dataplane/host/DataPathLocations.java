@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Explains why this process cannot find a data path. Uses the {@link HostRecord} files, which record pin paths. */
+/** Builds the error message for a missing data path. {@link HostRecord} files show where data paths are pinned. */
 public final class DataPathLocations {
 
     private static final Path NAMED = Path.of("/run/netns");

@@ -61,8 +61,8 @@ public final class StackedDevices {
     }
 
     /**
-     * Restores the original {@code route_localnet} sysctl of the macvlans that keepalived created on an interface. Call
-     * this before detaching the data path, which protects these macvlans from spoofed loopback addresses.
+     * Restores the original {@code route_localnet} sysctl of keepalived's macvlans on an interface. Call this before
+     * detaching the data path, because afterwards nothing drops packets with spoofed loopback addresses.
      */
     public List<String> closeLocalnet(String name) {
         return above(Set.of(name))
@@ -77,9 +77,9 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether this is a macvlan that keepalived created. Only these stacked devices may have {@code route_localnet}:
-     * they are in private mode, so all their packets pass the data path, which drops spoofed packets. A bridge also
-     * receives packets from its other ports, and other macvlans receive packets from their siblings.
+     * Whether this is a macvlan that keepalived created. It is safe to set {@code route_localnet} only on these. They
+     * are in private mode, so all their packets pass through the data path, which drops spoofed ones. In contrast, a
+     * bridge also receives packets from its other ports, and other macvlans receive packets from sibling macvlans.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);

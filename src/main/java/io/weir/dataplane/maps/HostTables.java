@@ -38,7 +38,7 @@ public final class HostTables {
     private final BpfMap addresses;
     private final BpfMap settings;
 
-    /** A suspension of XDP redirects to a NIC. {@code until} is its end, as a {@link System#nanoTime} value. */
+    /** XDP redirects to a NIC are suspended until this {@link System#nanoTime}, because the NIC refused frames. */
     private record Refusal(long until, int times) {}
 
     public HostTables(Function<String, BpfMap> maps) {
@@ -115,7 +115,7 @@ public final class HostTables {
 
     /**
      * Writes the host's MAC addresses to {@code local_macs}, and to a small cache that is indexed by interface. If two
-     * interfaces compete for a cache slot, an interface that runs Weir's XDP program is preferred.
+     * interfaces map to the same cache slot, the one that runs Weir's XDP program gets the slot.
      */
     private void writeLocalMacs(HostLinks host, Set<String> ours) {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
@@ -140,8 +140,8 @@ public final class HostTables {
 
     public synchronized void writeAddresses() {
         Map<ByteBuffer, byte[]> wanted = new HashMap<>();
-        // The kernel sends a long address list in parts, and can skip an address if another is removed meanwhile.
-        // Listeners would refuse connections to the skipped address, so read the list twice.
+        // Read the list twice: a long netlink dump can skip an address if another one is removed during the dump, and
+        // listeners would then refuse connections to the skipped address.
         List<byte[]> listed = new ArrayList<>(OwnAddresses.all());
         listed.addAll(OwnAddresses.all());
         for (byte[] address : listed) {

@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
  */
 final class MemberLists implements AutoCloseable {
 
-    /** The list of targets has room for one entry per 16 slots of its Maglev table. */
+    /** Each Maglev table has a list of its distinct targets, which has room for one entry per 16 table slots. */
     private static final int SHARE = 16;
 
     /** A Maglev table with fewer slots than this has no list of targets, because the data path scans it directly. */
@@ -26,7 +26,7 @@ final class MemberLists implements AutoCloseable {
 
     private final MappedArray members;
 
-    /** The number of slots for each target index in the table being written. All zero between writes. */
+    /** Scratch space for {@link #put}: how many Maglev slots each target has. It is all zeros between calls. */
     private final int[] counts = new int[1 << Short.SIZE];
 
     MemberLists(MappedArray members) {

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The index that finds a full NAT flow by its source port. See {@code bpf/flow/port_index.h}. It is created on demand,
- * and replaced only together with the flow table.
+ * The BPF map that finds a full NAT flow by its translated source port. See {@code bpf/flow/port_index.h}. The map is
+ * created on demand, and replaced only together with the flow table.
  */
 public final class PortIndex {
 

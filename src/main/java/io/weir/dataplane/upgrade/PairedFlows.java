@@ -19,18 +19,18 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Reads the flows of the first release, which has two entries per flow (one for each direction), one table per address
- * family, and a separate table for half-open flows. Fields are found by name in the kernel's BTF, so that all variants
- * of that layout can be read.
+ * Reads the flow tables of Weir's first release. That layout has two entries per flow (one for each direction), one
+ * table per address family, and a separate table for half-open flows. Fields are found by name in the kernel's BTF, so
+ * that all variants of the layout can be read.
  */
 final class PairedFlows implements EarlierFlows {
 
-    /** If an established flow had a client packet this recently, the lookup of its reply entry is skipped. */
+    /** To save time, an established flow's reply entry is not read if its client was active this recently. */
     private static final long BUSY_SECONDS = 10;
 
     private final Map<String, BpfMap> maps;
 
-    /** Caches the readers for {@link #has}, because parsing the BTF takes longer than a map lookup. */
+    /** Caches the table readers for {@link #has}. Creating one parses the BTF, which is slower than the lookup. */
     private final Map<IpAddress.Family, Entries> lookups = new EnumMap<>(IpAddress.Family.class);
 
     PairedFlows(Map<String, BpfMap> maps) {
@@ -109,7 +109,7 @@ final class PairedFlows implements EarlierFlows {
             keys.field("protocol").set(key, protocol);
         }
 
-        /** Decodes a flow from its client-to-target entry. Returns empty for reply entries and removed entries. */
+        /** Decodes a flow from its client-to-target map entry. Empty if the entry is for replies or was removed. */
         Optional<EarlierFlow> read(MemorySegment at, MemorySegment entry) {
             FlowState state = FlowState.of(values.field("state").getInt(entry));
             if (values.field("direction").getInt(entry) != FlowAbi.DIRECTION_FORWARD || state == FlowState.NONE) {
@@ -136,7 +136,7 @@ final class PairedFlows implements EarlierFlows {
                     0,
                     (int) number(entry, "proxy"),
                     values.field("target").getInt(entry),
-                    replied ? number(value, "proxy") : 0, // reply entries reuse "proxy" for the ACK number's low bytes
+                    replied ? number(value, "proxy") : 0, // in a reply entry, "proxy" holds the ACK number's low bytes
                     0,
                     (int) (answered - seen) > 0 ? answered : seen,
                     values.field("created").get(entry),
@@ -204,7 +204,7 @@ final class PairedFlows implements EarlierFlows {
         return new EarlierFlow(
                 peer(layout, "client", "client_port", entry, family),
                 vip,
-                vip, // a placeholder for the target's address: the data path finds the target by its index
+                vip, // stands in for the target's address, which is unused: targets are found by index
                 layout.field("protocol").getInt(entry),
                 switch (state) {
                     case ESTABLISHED -> FlowState.GUEST;

@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/** Computes the next state from the current state and an event. Commands that contradict the state are refused. */
+/** Computes the engine's next state from its current state and an event. Refuses commands that are invalid. */
 public final class StateFold {
 
     private StateFold() {}
@@ -73,7 +73,7 @@ public final class StateFold {
                 state.desired().isEmpty() ? state : state.with(TargetFold.counted(state, counted, now));
             case Event.LinksChanged changed -> state.with(state.observed().withLinks(changed.links()));
             case Event.PathsChanged changed -> state.with(state.observed().withPaths(changed.interfaces()));
-            case Event.NetworkChanged _ -> state; // Reconciliation handles this event; it changes no state
+            case Event.NetworkChanged _ -> state; // changes no state; the class Reconciliation handles it
             case Event.NamesResolved resolved ->
                 state.with(state.observed().withNames(resolved.addresses(), resolved.former()));
         };

@@ -79,7 +79,7 @@ final class SnapshotPublisher {
         refusals++;
     }
 
-    /** Publishes the next snapshot. Threads that wait for it continue only when {@link #wake} is called. */
+    /** Publishes the next snapshot, but does not wake the threads that wait for it. Call {@link #wake} for that. */
     void publish(State state, Optional<ImagePlan> plan, Installer installer) {
         Snapshot before = latest;
         latestState = state;

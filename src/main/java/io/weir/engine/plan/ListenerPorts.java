@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Updates the bits that mark listener ports in the port map. The data path looks up a client packet's flow only if the
- * destination port is marked. So a removed listener's bits stay set while any of its former targets has flows.
+ * Updates the bitmap of listener ports. The data path looks up the flow of a client's packet only if the packet's
+ * destination port is marked there. So a removed listener's ports stay marked while its former targets have flows.
  */
 final class ListenerPorts {
 
@@ -45,7 +45,7 @@ final class ListenerPorts {
      * Marks the ports of new listeners, and unmarks the ports of removed listeners that have no flows left.
      *
      * @param claimed for each listener port, the target indices that the added proxies use
-     * @param gone the target indices that were just freed
+     * @param gone the indices of removed targets that were just freed for reuse
      */
     void settle(List<ProxyPart> added, Map<PortRange, Set<Integer>> claimed, Set<Integer> gone) {
         Map<PortRange, Integer> marks = new HashMap<>();
@@ -111,9 +111,9 @@ final class ListenerPorts {
     }
 
     /**
-     * Recovers the listener ports from the BPF maps after a restart. The port map has bits for each port, but does not
-     * record ranges. The settings map marks each block of 1,024 ports that overlaps a listener's range. Within those
-     * blocks, this method merges adjacent ports with equal bits into a range.
+     * Rebuilds the listeners' port ranges from the BPF maps after a restart. The port bitmap marks only single ports.
+     * The settings map shows which blocks of 1,024 ports overlap a range. Within those blocks, adjacent ports with
+     * equal bits are merged into one range.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();
@@ -135,7 +135,7 @@ final class ListenerPorts {
         return SharedMap.copyOf(found);
     }
 
-    /** Computes a mask with one bit for each block of 1,024 ports that overlaps a listener's port range. */
+    /** Returns a 64-bit mask with one bit per block of 1,024 ports. A bit is set if a port range overlaps its block. */
     static long ranges(SharedMap<PortRange, ListenerPort> ports) {
         long[] ranges = {0};
         ports.forEach((range, listener) -> {

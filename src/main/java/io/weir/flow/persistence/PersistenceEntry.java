@@ -16,12 +16,12 @@ import java.util.Optional;
  */
 public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age, Duration left) {
 
-    /** @param group the id of the persistence group, whose proxies share their entries */
+    /** @param group the id of the persistence group. All proxies in one group share their entries */
     public record Key(int group, Cidr client) {}
 
     /**
-     * Merges two entries for one client by keeping the newer one. The result gets the later of the two expiry times if
-     * an operator has cleared the newer entry, or if both entries have the same server address.
+     * Returns the newer of two entries for the same client. It gets the later of the two expiry times in two cases: if
+     * both entries have the same server address, or if the newer entry was cleared by an operator.
      */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry younger = other.age.compareTo(age) < 0 ? other : this;

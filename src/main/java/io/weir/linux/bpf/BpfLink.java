@@ -28,7 +28,7 @@ public final class BpfLink implements AutoCloseable {
     /** The flag BPF_F_BEFORE. Without a reference program, it attaches before all existing programs. */
     private static final int FIRST = 8;
 
-    // struct bpf_link_create_opts
+    // The size of struct bpf_link_create_opts, and the offset of its field "flags".
     private static final int OPTIONS_BYTES = 64;
     private static final int FLAGS = 8;
 

@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The routes for the targets' replies in full NAT. Each node announces its own source addresses, and the source
- * networks, which contain the source addresses of all nodes. Routers prefer the longest prefix, so a reply goes to the
- * node that opened the connection. If that node is gone, the reply goes to any other node, which has a replica of the
- * connection.
+ * The BGP routes for the targets' replies in full NAT. Each node announces a host route for each of its own NAT source
+ * addresses. It also announces the networks that contain all nodes' source addresses. So a reply normally follows the
+ * host route to the node that opened the connection. If that node is gone, the reply follows the network route to any
+ * other node, which has a replica of the connection.
  */
 public final class SourcePrefixes {
 
     private SourcePrefixes() {}
 
-    /** Returns a host route for each source address that lies in a source network, followed by those networks. */
+    /** Returns the prefixes to announce: each NAT source address in {@code :source-networks}, then those networks. */
     public static List<Cidr> of(Desired desired) {
         Settings settings = desired.settings();
         if (settings.sourceNetworks().isEmpty()) {

@@ -39,7 +39,7 @@ public final class HealthNotifier {
     /**
      * Creates the notifier. Call this after the first configuration has been applied.
      *
-     * @param started the start time of this process on the engine's clock; earlier failures are not reported again
+     * @param started when this process started (engine clock). Targets that failed before then are not reported again
      */
     public HealthNotifier(Engine engine, long started, ProcessReaper reaper) {
         this.engine = engine;
@@ -59,8 +59,8 @@ public final class HealthNotifier {
     }
 
     /**
-     * Waits for a change in the engine, and runs the program for each target whose health has changed. The method
-     * compares states instead of reading events, so a slow program may miss intermediate changes, but never the latest.
+     * Waits for a state change, and runs the {@code :notify} program for each target whose health has changed. If the
+     * program is slow, it may miss intermediate changes, but it always gets the latest state.
      */
     public void notifyChanges() throws InterruptedException {
         seen = engine.awaitAfter(seen.generation(), MAX_WAIT);

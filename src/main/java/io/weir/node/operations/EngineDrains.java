@@ -42,7 +42,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
         return ended.minimalCompletionStage();
     }
 
-    /** Raises a timeout to at least 1 ms, because 0 marks the automatic drain of a target that a backup replaced. */
+    /** Makes a drain timeout at least 1 ms, because 0 is reserved for automatic drains after a switch to a backup. */
     private static Duration aboveZero(Duration timeout) {
         return timeout.toMillis() < 1 ? Duration.ofMillis(1) : timeout;
     }
@@ -68,7 +68,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
         }
     }
 
-    /** Returns a drain's current status. The drain counts as cancelled if its target was removed or drained again. */
+    /** Returns a drain's current status. It is "cancelled" if the target was removed or a newer drain replaced it. */
     private DrainStatus current(DrainStatus last, Conditions conditions) {
         if (!isUnderWay(last)) {
             return last;

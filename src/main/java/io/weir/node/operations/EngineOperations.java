@@ -44,7 +44,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Implements the Java API on the local engine: each change becomes a command, and the call waits for its result. */
+/** Implements the Java API for the local node. Each change sends a command to the engine and waits for the result. */
 public class EngineOperations implements Operations {
 
     private final Engine engine;
@@ -76,12 +76,12 @@ public class EngineOperations implements Operations {
         change(Stream.empty(), new Event.SetWeight(proxy, source, hostname, target, weight));
     }
 
-    /** Allows source routes to use these host names without a known address. Such a route matches no client. */
+    /** Lets source routes use these host names although they are unresolved. Such a route matches no client. */
     public void allowUnresolved(Set<String> hosts) {
         engine.tell(withoutAddresses(hosts));
     }
 
-    /** Like {@link #trial(Desired)}, but makes no DNS lookup and accepts host names without an address. */
+    /** Dry-runs a configuration like {@link #trial(Desired)}, but leaves host names unresolved instead of using DNS. */
     public Desired trialWithoutDns(Desired desired) {
         return outcome(
                 withoutAddresses(
@@ -103,7 +103,7 @@ public class EngineOperations implements Operations {
     /**
      * Executes a change of proxies, routes or rate limits.
      *
-     * @param names the addresses of the command's host names. The caller has already sent them to the engine
+     * @param names the DNS results for the host names in the command. The engine has already received them
      */
     protected void submit(Event.NamesResolved names, Event.Command command) {
         commands.execute(command);

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Compares this node's configuration with each peer's. Nodes send a hash every second, and the text on request. */
+/** Compares this node's configuration with each peer's, by exchanging hashes every second and full texts on demand. */
 final class Comparison implements AutoCloseable {
 
     private static final long TIMEOUT_SECONDS = 10;
@@ -84,7 +84,7 @@ final class Comparison implements AutoCloseable {
                 .sorted();
     }
 
-    /** The changes from this node's configuration to the peer's; empty if the peer does not respond. */
+    /** Returns how the peer's configuration differs from this node's, or empty if the peer does not respond. */
     Optional<List<Change>> difference(NodeId peer) {
         CompletableFuture<String> answer = pendingRequests.computeIfAbsent(peer, _ -> new CompletableFuture<>());
         String peerText = links.send(peer, new ConfigFrame.Show().bytes())

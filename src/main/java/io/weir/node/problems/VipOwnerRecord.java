@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A file that lists the VIPs assigned to this host, so that Weir can notice a lost VIP after a restart. After the
- * version line, each line has tab-separated fields: a VIP, its interface, and the VRRP instances in the master state.
+ * A file that lists the VIPs assigned to this host, so that Weir can notice a lost VIP after a restart. The first line
+ * is the version. Each other line has a VIP, its interface and the VRRP master instances, separated by tabs.
  *
  * @param isResumed whether an earlier process left the data path attached; if not, the file is stale and ignored
  */
@@ -18,7 +18,7 @@ public record VipOwnerRecord(LineFile file, boolean isResumed) {
 
     private static final String VERSION = "version 1";
 
-    /** @param masters one string per VRRP instance in the master state: the time it became master, and its name */
+    /** @param masters for each VRRP instance in the master state, the time at which it became master and its name */
     record Holding(String interfaceName, Set<String> masters) {}
 
     /** Reads the VIPs that this host had. Returns an empty map if the file is missing or damaged. */

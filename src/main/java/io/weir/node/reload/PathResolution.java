@@ -16,7 +16,7 @@ import java.util.stream.StreamSupport;
  * The directory entries that the kernel reads to resolve a path (path_resolution(7)). As long as none of these entries
  * changes, the path leads to the same file.
  *
- * @param entries the entries, each with the symlink-free path of its directory
+ * @param entries each entry's name and directory; the directory's path contains no symlinks
  */
 public record PathResolution(Set<DirectoryEntry> entries) {
 

@@ -47,7 +47,7 @@ class WeightsApiTest {
     }
 
     @Test
-    void a_query_parameter_selects_the_route_for_a_weight_change() {
+    void query_parameters_select_the_sni_route_or_source_route_whose_target_weight_is_changed() {
         rig.routeByName();
         rig.post(WEB + "routes", "{\"source\": \"10.7.0.0/16\", \"target\": {\"ip\": \"10.0.0.9\", \"port\": 443}}");
 

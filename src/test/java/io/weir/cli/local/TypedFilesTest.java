@@ -152,8 +152,8 @@ class TypedFilesTest {
     }
 
     /**
-     * Checks the files that a configuration refers to. The check also loads the BPF programs, once for each
-     * {@link Desired} instance. To avoid repeated loads, this method reuses one instance for equal configurations.
+     * Checks the files that a configuration refers to. As a side effect, the check loads the BPF programs once per
+     * {@link Desired} instance. To save time, equal configurations therefore share one instance.
      */
     private static List<String> missingOnHost(Path config) {
         return PROGRAM.missingOnHost(
@@ -166,7 +166,7 @@ class TypedFilesTest {
     }
 
     @Test
-    void a_file_without_a_key_is_refused_and_its_content_is_not_printed() throws IOException {
+    void a_malformed_key_file_is_refused_and_its_content_is_not_printed() throws IOException {
         save("bad.key", "s3cret and more", StandardCharsets.UTF_8.name(), "");
         save("bad-ring", "s3cret", StandardCharsets.UTF_8.name(), "");
 
@@ -182,7 +182,7 @@ class TypedFilesTest {
     }
 
     @Test
-    void a_key_given_in_place_of_a_file_name_is_not_printed() throws IOException {
+    void an_api_key_that_is_mistakenly_given_as_a_file_name_does_not_appear_in_the_error() throws IOException {
         Path config = config(":admin-api {:enabled true :api-key-file \"s3cret-key-0123\"}");
 
         assertThat(String.join("\n", missingOnHost(config)))

@@ -23,7 +23,7 @@ class EncryptedFrameTest {
                 Pair.ONE.keys().getFirst().derive(new byte[0], new byte[32], ClusterKey.ascii("a test")));
     }
 
-    /** The frames as bytes on the wire, in order. */
+    /** Encrypts {@code count} frames with {@code length} bytes of content each, and returns their wire format. */
     private static List<byte[]> sealed(int count, int length) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         EncryptedFrameWriter writer = new EncryptedFrameWriter(out, Optional.of(seal()));

@@ -44,7 +44,7 @@ class HandshakeTest {
     }
 
     @Test
-    void the_key_order_of_the_client_decides_which_common_key_is_used() throws IOException {
+    void if_both_sides_share_several_keys_the_clients_first_key_is_used() throws IOException {
         assertThat(Pair.of(Pair.keys(1, 2), Pair.keys(2, 1)).caller.key())
                 .isEqualTo(Pair.ONE.keys().getFirst().id());
     }
@@ -134,7 +134,7 @@ class HandshakeTest {
      * because it chooses a new nonce and therefore derives different session keys.
      */
     @Test
-    void a_recorded_session_is_refused_by_another_node() throws IOException {
+    void a_session_that_is_replayed_to_a_different_node_is_refused() throws IOException {
         Pair pair = Pair.of(Pair.ONE, Pair.ONE);
         pair.caller.writer().write(EncryptedFrame.data(new byte[100]));
         pair.caller.writer().flush();
@@ -164,7 +164,7 @@ class HandshakeTest {
     }
 
     @Test
-    void every_prefix_of_a_valid_hello_is_refused_as_truncated() throws IOException {
+    void a_hello_message_that_is_cut_off_at_any_byte_is_refused_as_truncated() throws IOException {
         byte[] good = new Hello(
                         LinkKind.FACTS,
                         new byte[32],
@@ -178,7 +178,7 @@ class HandshakeTest {
     }
 
     @Test
-    void each_invalid_field_of_a_hello_is_refused_with_the_matching_reason() throws IOException {
+    void a_hello_message_with_an_invalid_field_is_refused_with_the_reason_for_that_field() throws IOException {
         assertThat(refusal(Pair.ONE, new RecentNonces(), "GET / HTTP/1.1\r\n\r\n".getBytes()))
                 .isEqualTo(LinkRefusal.MALFORMED);
         assertThat(changed(bytes -> set(bytes, 4, 2))).isEqualTo(LinkRefusal.UNKNOWN_VERSION);

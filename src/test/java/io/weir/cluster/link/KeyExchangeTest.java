@@ -60,9 +60,9 @@ class KeyExchangeTest {
         assertThat(opens(transcript, callers, HELLO_BYTES + KEY_BYTES)).isFalse();
     }
 
-    /** Shows that this way of decrypting a recording works: it succeeds with version 1, which has no key exchange. */
+    /** A control for the previous test: the same decryption succeeds with version 1, which has no key exchange. */
     @Test
-    void a_recorded_session_of_version_1_can_be_decrypted_with_the_shared_key() throws Exception {
+    void protocol_version_1_lacks_forward_secrecy_so_the_shared_key_decrypts_a_recorded_session() throws Exception {
         Pipe toCalled = new Pipe();
         Pipe toCaller = new Pipe();
         Handshake called = Pair.handshake(Pair.CALLED, Pair.ONE);
@@ -102,9 +102,7 @@ class KeyExchangeTest {
         assertThat(publicKeyOperations).hasValue(0);
     }
 
-    /**
-     * The session is replayed to a node that has never seen its nonce, so the check for repeated nonces does not help.
-     */
+    /** The receiving node has never seen the session's nonce, so it cannot reject the replay as a repeated nonce. */
     @Test
     void a_replayed_session_causes_no_public_key_operation() throws IOException {
         byte[] recorded = pair(new Pipe(), new Pipe()).toCalled.all();

@@ -53,7 +53,7 @@ class LinkSecurityTest {
     }
 
     @Test
-    void version_1_peers_are_listed_and_requiring_forward_secrecy_disconnects_them() throws Exception {
+    void peers_without_forward_secrecy_are_reported_and_are_disconnected_once_it_is_required() throws Exception {
         Links to = node("listener");
         try (Socket old = new Socket("127.0.0.1", to.port())) {
             FirstVersion caller = firstVersion(old);

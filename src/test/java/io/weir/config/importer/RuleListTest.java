@@ -31,7 +31,7 @@ class RuleListTest {
             .map(Cidr::parse)
             .toList();
 
-    /** A rule condition and a simple reference implementation of it. The test compares their results. */
+    /** A {@link Condition} and a simple predicate that is expected to match the same connections. */
     private record Pair(Condition condition, Predicate<Connection> plain) {}
 
     @Test

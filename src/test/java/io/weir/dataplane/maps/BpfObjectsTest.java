@@ -71,7 +71,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void two_loaded_programs_can_take_turns_restarting_the_running_expiry_timer() {
+    void two_copies_of_the_bpf_programs_can_both_restart_the_shared_flow_expiry_timer() {
         try (BpfObjects second = LoadedObjects.load(StubPrograms.files(), SIZES, objects.maps())) {
             for (int i = 0; i < 1000; i++) {
                 objects.startExpiry();
@@ -92,7 +92,7 @@ class BpfObjectsTest {
     }
 
     @Test
-    void close_releases_an_unused_preloaded_program_and_makes_later_loads_fail() {
+    void closing_the_bpf_objects_unloads_a_preloaded_program_and_prevents_further_loads() {
         BpfObjects closed = LoadedObjects.load(ObjectFiles.shipped(), SIZES, Map.of());
         int settings = closed.map(MapShape.SETTINGS).info().id();
         closed.preload(BpfObjects.XDP);

@@ -5,7 +5,7 @@ import io.weir.dataplane.abi.Sizes;
 import io.weir.linux.bpf.BpfMap;
 import java.util.Map;
 
-/** Loads the data path's maps and programs in one call. */
+/** Test helper that loads the data path's BPF maps and programs in one call. */
 public final class LoadedObjects {
 
     private LoadedObjects() {}

@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The node has a proxy that listens on 192.0.2.80 port 80. */
+/** Tests the warning about health checks that connect to the node's own listener, which is at 192.0.2.80:80 here. */
 class OwnListenersTest {
 
     @ParameterizedTest(name = "target {0} {1}, {2}: {3}")

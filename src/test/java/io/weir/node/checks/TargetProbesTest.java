@@ -85,7 +85,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_target_that_refuses_connections_loses_its_weight_and_subscribers_are_notified() throws Exception {
+    void a_target_that_refuses_connections_gets_weight_0_and_health_subscribers_are_notified() throws Exception {
         start(config(true, target(LIVE, 50, "") + target(DEAD, 50, "")));
         try (Subscription<HealthNotice> notices = loadBalancer.health().subscribe(16)) {
             await(() -> weights().equals(List.of(100, 0)));
@@ -112,7 +112,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_failed_check_is_classified_as_a_local_fault_by_its_error_type_and_not_its_message() throws Exception {
+    void the_error_type_and_not_the_message_decides_whether_a_failed_check_is_blamed_on_this_host() throws Exception {
         start(config(false, target(LIVE, 50, "") + target(DEAD, 50, "")));
         EngineReporter reporter = new EngineReporter(engine, new CheckLatencies());
         HealthTrack unhealthy =
@@ -203,7 +203,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void an_address_keeps_its_health_and_drain_state_if_it_reappears_in_dns() throws Exception {
+    void a_target_address_that_leaves_dns_and_returns_keeps_its_health_and_drain_state() throws Exception {
         String drained = "127.0.0.3";
         records.put("web.test", List.of(LIVE, DEAD, drained));
         start(config(true, "{:host \"web.test\" :port " + server.getLocalPort() + "}"));
@@ -272,7 +272,7 @@ class TargetProbesTest {
     }
 
     @Test
-    void a_newly_added_target_has_no_weight_until_its_host_name_resolves() throws Exception {
+    void a_newly_added_target_has_weight_0_until_its_host_name_resolves() throws Exception {
         start(config(false, target(LIVE, 100, "")));
         loadBalancer.apply(config(
                 false, "{:host \"late.test\" :port 80 :weight 60 :dns-refresh-seconds 1}" + target(LIVE, 40, "")));

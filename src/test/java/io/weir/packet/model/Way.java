@@ -65,8 +65,8 @@ record Way(Reason obstacle, Side side, Mac next) {
     }
 
     /**
-     * Whether packets from an address may have a VLAN tag. They may if the route to the address uses an interface that
-     * is stacked on another interface, as a VLAN device is.
+     * Whether packets from this address are allowed to have a VLAN tag. This is the case if the route to the address
+     * uses a stacked interface, such as a VLAN device.
      */
     static boolean mayBeTagged(IpAddress address) {
         return side(address).filter(side -> side == Side.UNLINKED).isPresent() && !isOwn(address);
@@ -106,7 +106,7 @@ record Way(Reason obstacle, Side side, Mac next) {
     private static boolean isOwn(IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
             long host = address.low() & 255;
-            return host == 254 || host == 255; // .254 is this host; .0 is not a broadcast address since Linux 5.14
+            return host == 254 || host == 255; // .254 is this host, .255 is broadcast; Linux 5.14+ treats .0 as unicast
         }
         boolean forwards = !side(address).equals(Optional.of(Side.QUIET));
         return address.low() == 0xfe || (address.low() == 0 && forwards);
