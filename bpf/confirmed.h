@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/* The steps of balance() that track the state of a confirmed flow. */
+/* The steps of balance() that track the state of a confirmed flow, that is, a flow whose handshake has completed. */
 #ifndef WEIR_CONFIRMED_H
 #define WEIR_CONFIRMED_H
 
@@ -18,9 +18,9 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 }
 
 /*
- * Whether XDP must leave the packet to TC because of a possible VLAN tag. A packet may change its flow's state only if
- * its interface is known, and the VLAN tag identifies that interface. A NIC that strips VLAN tags hides them from XDP,
- * but TC still sees them.
+ * Whether XDP must leave the packet to TC, because the NIC may have stripped a VLAN tag. TC still sees a stripped tag,
+ * but XDP does not. The tag matters for packets that can change a flow's state: they are trusted only if their ingress
+ * interface is known, and the tag identifies that interface.
  */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
@@ -35,15 +35,18 @@ static __always_inline void wake_if_silent(const struct scratch *scratch, const 
 }
 
 /*
- * Updates flow->seen, the time of the last activity, for a packet without SYN, FIN or RST. The update happens at most
- * once a second, and also clears FLOW_RESET. If traffic still flows a second after an RST, then either the RST was
- * forged or a new connection has begun.
+ * Records activity in flow->seen for a packet without SYN, FIN or RST, at most once a second. The update also clears
+ * the flag FLOW_RESET, which an earlier RST may have set. Traffic that arrives a second after an RST shows that the RST
+ * was forged, or that a new connection has begun.
  */
 static __always_inline void track_data(const struct scratch *scratch, struct flow *flow,
 				       const struct settings *settings)
 {
 	if (flow->flags & FLOW_PROMOTED) {
-		/* Update the time before clearing FLOW_PROMOTED, or the expiry timer could reset the flow as idle. */
+		/*
+		 * This flow was taken over from a peer, and FLOW_PROMOTED has protected it from an idle reset so far.
+		 * Update flow->seen before clearing that flag, or the expiry timer could reset the flow in between.
+		 */
 		flow->seen = jiffies();
 		confirmed_change(scratch, ON_FIRST_PACKET, 0);
 	}
@@ -62,7 +65,9 @@ static __always_inline void track_close(hook_context *context, const struct scra
 
 	mode_note_fin(context, &scratch->packet, flow, direction);
 	closing = mode_close(context, &scratch->packet, flow, direction);
-	/* Refresh the time before the state changes, or the flow could expire at once as FLOW_CLOSING. */
+	/*
+	 * Update flow->seen first. With the old time, the short timeout of FLOW_CLOSING could expire the flow at once.
+	 */
 	flow->seen = jiffies();
 	if (confirmed_change(scratch, closing.event, closing.flags) != FLOW_ESTABLISHED ||
 	    closing.event != ON_TARGET_RST || elapsed(flow->created, jiffies()) > settings->hz)
@@ -71,8 +76,8 @@ static __always_inline void track_close(hook_context *context, const struct scra
 }
 
 /*
- * Applies a FIN or an RST to a flow that another CPU confirmed while this CPU still worked on its unconfirmed copy. The
- * connection would otherwise count as open until its idle timeout.
+ * Handles a race: this CPU processed a FIN or an RST on its copy of a half-open flow, while another CPU confirmed the
+ * flow. Applies the FIN or RST to the confirmed flow, which would otherwise stay open until its idle timeout.
  */
 __noinline enum step track_close_after_race(hook_context *context, struct scratch *scratch)
 {
@@ -96,8 +101,8 @@ __noinline enum step track_close_after_race(hook_context *context, struct scratc
 }
 
 /*
- * Whether this flow was reset, and the next connection from the same client port must select a target again. Reusing
- * the flow's target would bypass round robin, connection limits and retries.
+ * Whether the next connection from this client port must select its target again, because this flow ended with an RST.
+ * Reusing this flow's target would bypass round robin, connection limits and retries.
  */
 static __always_inline bool needs_new_selection(const struct flow *flow, const struct service *service)
 {
@@ -156,9 +161,9 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 }
 
 /*
- * Whether a client's packet belongs to a newer connection from the same client port, and not to the confirmed flow. If
- * the packet completes the newer connection's handshake, the confirmed flow ends. If the newer connection's half-open
- * flow no longer exists, the confirmed flow's flag FLOW_REOPENING is cleared.
+ * Whether a client's packet belongs to a newer connection that reuses the client port of this confirmed flow. There are
+ * two side effects. If the packet completes the newer connection's handshake, the old flow ends. If the newer
+ * connection's half-open record has disappeared, the old flow's flag FLOW_REOPENING is cleared.
  */
 __noinline bool yield_to_newer_flow(hook_context *context, struct scratch *scratch)
 {
@@ -194,10 +199,10 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether a peer node has already balanced this DSR packet, and has chosen the server that runs on this host. In that
- * case the VIP has moved to the peer. This node's flow is then stale, and must not forward the packet a second time. A
- * SYN ends the stale flow at once. Other packets leave the flow in place. It then becomes idle on this node, which lets
- * the peer take it over.
+ * Whether this DSR packet was forwarded by a peer node to the server that runs on this host. If so, the VIP has moved
+ * to the peer, and this node's flow is stale. The packet must go to the local server, and not be balanced a second
+ * time. A SYN also ends the stale flow. Other packets do not refresh the flow, so it becomes idle on this node, and the
+ * peer can then take it over.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -221,8 +226,8 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 		return STEP_DEFER;
 	packet = &scratch->packet;
 	/*
-	 * The client's RST may answer a challenge ACK that Weir sent (flow/syn_challenge.h). Do not forward such an RST
-	 * to the target.
+	 * During a SYN flood, Weir verifies a client by sending it an ACK, which a real client answers with an RST
+	 * (flow/syn_challenge.h). That RST is meant for Weir, so do not forward it to the target.
 	 */
 	if (packet->tcp_flags & TCP_RST && mode_accepts_proof(context, &scratch->packet))
 		return refuse(scratch, REASON_SYN_CHALLENGED);
@@ -237,7 +242,7 @@ __noinline enum step track_confirmed_request(hook_context *context, struct scrat
 		return track_syn(scratch, flow);
 	if (mode_confirmed_needs_probe(context, &scratch->packet, flow))
 		return STEP_GUARD_PROBE;
-	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST))) /* a SYN or RST may be forged, so an idle flow stays idle */
+	if (!(packet->tcp_flags & (TCP_SYN | TCP_RST))) /* a SYN or RST may be forged, so do not wake the flow */
 		wake_if_silent(scratch, flow);
 	if (packet->tcp_flags & (TCP_FIN | TCP_RST))
 		track_close(context, scratch, flow, DIRECTION_FORWARD, settings);
@@ -348,7 +353,7 @@ __noinline enum step track_confirmed_reply(hook_context *context, struct scratch
 		if (state_of(scratch->word) != FLOW_ESTABLISHED && !(flow->flags & FLOW_CLOSED_BY_TARGET) &&
 		    mode_acknowledges_fin(context, packet, flow) && is_from_target(context, packet, flow->target))
 			confirmed_change(scratch, ON_FLAGS, FLOW_CLOSED_BY_TARGET);
-		/* This packet may be the answer to a keepalive probe. */
+		/* Cancel any further keepalive probes, because this packet shows that the target is alive. */
 		if (!(flow->flags & ~FLOW_PROMOTED) && elapsed(flow->seen, jiffies()) >= settings->hz)
 			probe_cancel(flow);
 		track_data(scratch, flow, settings);

@@ -82,7 +82,7 @@ __noinline int report_flow(__u32 id, enum event_type type, __u32 flags, __u32 ha
 	event->type = type;
 	event->flags |= flags;
 	event->handshake = handshake;
-	/* User space polls for events, because a wakeup would cost 765 ns and the event itself costs only 38 ns. */
+	/* Do not wake user space, which polls instead. A wakeup would cost 765 ns, and the event costs only 38 ns. */
 	bpf_ringbuf_submit(event, BPF_RB_NO_WAKEUP);
 	return 0;
 }

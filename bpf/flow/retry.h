@@ -58,7 +58,10 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	const struct flow *flow = &scratch->entry.flow;
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
-	/* A retry after 1.5 s relies on the client's second retransmission, which can come 3 s after the first SYN. */
+	/*
+	 * If the first target gets 1.5 s, the retry must wait for the client's second SYN retransmission. That can come
+	 * 3 s after the first SYN, so the SYN timeout must be longer than 3 s.
+	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
 
@@ -83,8 +86,8 @@ static __always_inline struct saved_syn *saved_syn_of(const struct flow_entry *e
 }
 
 /*
- * Returns the seed for the checksum of a cached SYN. The seed depends on the flow, so the checksum does not match if
- * another flow has overwritten the cache entry. The checksum also detects that two CPUs wrote the entry at once.
+ * Returns the initial value for the checksum that protects an entry of the SYN cache. The value depends on the flow, so
+ * verification fails if another flow has overwritten the entry. It also fails if two CPUs wrote the entry at once.
  */
 static __always_inline __u32 saved_syn_seed(const struct flow_entry *entry)
 {

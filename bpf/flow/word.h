@@ -69,7 +69,8 @@ static __always_inline bool same_client(__u64 word, __u64 other)
  * to the same client. "word" is the record's first 8 bytes, as read earlier.
  *
  * The caller must compute "digest" from every field that it has read. This function reloads the first 8 bytes from an
- * address that depends on "digest". So even arm64 cannot do that reload before it has read those fields.
+ * address that depends on "digest". That address dependency acts as a read barrier: even a weakly ordered CPU (arm64)
+ * must read the fields before it reloads the 8 bytes.
  */
 static __always_inline bool flow_is_unchanged(const struct flow *flow, __u64 word, __u64 digest)
 {

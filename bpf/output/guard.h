@@ -141,7 +141,10 @@ __noinline bool guard_refuses(hook_context *context, struct packet *packet)
 			guard_note_outbound(context, packet, settings);
 		return false;
 	}
-	/* Only packets to a target are refused. If that target is this host, the host's firewall decides. */
+	/*
+	 * Accept packets that are not for a target, or that come from a target's host. Also accept packets for this
+	 * host's own addresses, because the host's own firewall filters those.
+	 */
 	if (!is_target_host(packet->family, packet->key.destination) ||
 	    is_own_address(packet->family, packet->key.destination) || is_from_target_host(context, packet))
 		return false;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of SNI routing (delayed binding) for targets' packets; see bind.h. scratch->entry holds a copy of the
- * packet's half-open flow.
+ * Handles packets from a target while SNI routing is still connecting to that target; see bind.h. In all of these
+ * functions, scratch->entry holds a copy of the packet's half-open flow.
  */
 #ifndef WEIR_SNI_BIND_TARGET_H
 #define WEIR_SNI_BIND_TARGET_H
@@ -56,8 +56,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
 			/*
-			 * Retry at once. The retransmission timer is now due, and injecting an empty segment makes the
-			 * code that handles timeouts send the next SYN.
+			 * Try the next target at once. The lines above made the retransmission timer due. Injecting an
+			 * empty segment now runs the timeout handler, which sends the next SYN.
 			 */
 			hello_inject(context, hello, hello->spans[0].to, 0);
 			return bind_drop(binding, REASON_SYN_REFUSED);
@@ -76,7 +76,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 		return BIND_BALANCE;
 	/*
 	 * The target still has an earlier connection from this client port, most often in TIME-WAIT. Reset that
-	 * connection as a client would (RFC 9293 section 3.5.1). After the first attempt, retransmit the SYN at once.
+	 * connection as a client would (RFC 9293 section 3.5.1). If only one SYN was sent so far, send the next one
+	 * without waiting.
 	 */
 	if (hello->tries == 1)
 		hello_set_timer(hello, jiffies());
@@ -109,7 +110,7 @@ __noinline enum bind_step match_target(hook_context *context, struct scratch *sc
 		return BIND_DROP;
 	has_accepted = scratch->entry.flow.state == FLOW_SYN_RECEIVED;
 	flags = binding->in.flags;
-	if (!hello || hello->stage < STAGE_CONNECTING) { /* this connection's struct hello was evicted */
+	if (!hello || hello->stage < STAGE_CONNECTING) { /* the connection's SNI state was evicted from its map */
 		if (has_accepted && may_confirm(context, scratch, &binding->in))
 			confirm_spliced(scratch, 0);
 		else if (!has_accepted && flags & (TCP_SYN | TCP_RST))
@@ -124,7 +125,7 @@ __noinline enum bind_step match_target(hook_context *context, struct scratch *sc
 	    may_confirm(context, scratch, &binding->in)) {
 		hello_end(hello, HELLO_ABANDONED);
 		confirm_spliced(scratch, hello->closed);
-	} else if (flags & TCP_FIN) { /* a half-close: the target may still read the buffered bytes */
+	} else if (flags & TCP_FIN) { /* after its FIN, the target may still read the bytes that we have buffered */
 		hello->closed |= FLOW_FIN_TARGET;
 	}
 	return BIND_BALANCE;
@@ -154,10 +155,10 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	route_mark(entry, hello->route);
 	end_previous_flow(hello, entry);
 	if (!has_pending_bytes(hello, &entry->flow))
-		return REASON_NONE; /* the caller confirms the flow, which also writes it to the flow table */
+		return REASON_NONE; /* no record_write() needed: the caller confirms and stores the flow */
 	/*
-	 * The same client port may still have a closing flow to the same target through another VIP. Remove the closing
-	 * flow, because the target's replies would match it instead of the new flow.
+	 * An earlier flow from this client port to this target, through another VIP, may still be closing. Remove that
+	 * earlier flow, or the target's replies would match it instead of the new flow.
 	 */
 	resolve_conflicts(entry);
 	hello_enter(hello, STAGE_REPLAYING);
@@ -178,8 +179,8 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * The MSS that this host offers may have been lowered since it sent its SYN-ACK to this client. The client then
-	 * still uses the old, larger MSS. The time of that SYN-ACK is not stored, so assume the earliest possible time.
+	 * This client may have been offered a larger MSS, if the learned MSS was lowered after our SYN-ACK to the
+	 * client. The time of that SYN-ACK is not stored, so assume that it was sent as early as the timeouts allow.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

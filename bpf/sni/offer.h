@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * With SNI routing, the data path answers a client's SYN before it knows the target. This file chooses the TCP options
- * of that SYN-ACK. If the target later uses another window scale, the data path can translate it. It cannot translate
- * the MSS or SACK. So each proxy learns its targets' MSS and whether they accept SACK. For one day after that, the
- * proxy offers clients no larger MSS than the targets accept, and offers SACK only if the targets accept it.
+ * of that SYN-ACK. The data path can translate between different window scales, but it cannot make up for a different
+ * MSS or for missing SACK support. So each proxy learns its targets' MSS and whether they accept SACK, and remembers
+ * both for one day. During that day it offers clients at most that MSS, and offers SACK only if the targets accept it.
  *
  * SACK must not be offered to a client if the target declines it. The target would send duplicate ACKs without SACK
  * blocks. The client would not treat them as a sign of loss, and would wait for its retransmission timeout each time.
@@ -60,9 +60,9 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 /*
  * Records whether a target's SYN-ACK shows that the target declines SACK.
  *
- * Once a target has declined SACK, our SYNs stop offering it. Later SYN-ACKs therefore cannot show whether the target
- * still declines SACK. But Linux declines both SACK and window scaling while it uses SYN cookies. So a SYN-ACK that
- * declines window scaling counts as declining SACK again.
+ * Once a target has declined SACK, our SYNs stop offering SACK, so the target's SYN-ACKs cannot show whether it would
+ * still decline. Window scaling then serves as a substitute signal, because Linux declines both options together while
+ * it uses SYN cookies. If such a target declines window scaling, we assume that it still declines SACK.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)

@@ -105,14 +105,14 @@ class MaintainerScriptsTest {
         Files.createDirectories(host.resolve("sys/fs/bpf/weir/tables-0"));
         assertThat(run("postinst", Map.of("STATE", "active"), "configure", "0.1"))
                 .isZero();
-        assertThat(changes()).hasSize(2); // includes a restart with CAP_SYS_ADMIN, to read the old version's BPF maps
+        assertThat(changes()).hasSize(2); // one change is a restart with CAP_SYS_ADMIN, for reading the old BPF maps
         assertThat(key).hasContent("mine");
         assertThat(own.getParent().toFile().list()).containsExactly("own.conf");
     }
 
     @ParameterizedTest
     @CsvSource({"'no proxy, so nothing is forwarded', false", "'web on eth0 192.0.2.80:80', true"})
-    void a_first_installation_with_no_proxy_does_not_disturb_a_running_data_path(String served, boolean starts)
+    void a_first_installation_with_an_empty_configuration_keeps_a_running_data_path(String served, boolean starts)
             throws Exception {
         Files.createFile(host.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
         command("weir", "echo \"weir.edn is valid: $SERVED\"\n");
@@ -159,7 +159,7 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"'', true", "';; ', false"})
-    void package_removal_uses_the_configured_pin_path_unless_that_line_is_commented_out(String before, boolean isTaken)
+    void package_removal_uses_the_pin_path_setting_unless_it_is_commented_out(String before, boolean isTaken)
             throws Exception {
         Path pins =
                 Files.createDirectories(host.resolve("sys/fs/bpf/other/links")).getParent();

@@ -63,7 +63,7 @@ final class ManualTest {
                 .allSatisfy(file -> assertThat(file).isRegularFile());
     }
 
-    /** Lists the guides whose commands are tested by {@code src/test/machines/guides.sh}. */
+    /** The parameters are the guides whose commands {@code src/test/machines/guides.sh} tests. */
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -23,7 +23,7 @@ final class CheckedTargets {
 
     private CheckedTargets() {}
 
-    /** Creates a load balancer namespace with a route to 10.3.0.0/16, where the targets of {@link Api#proxies} are. */
+    /** Creates a load balancer's namespace. Adds a route to 10.3.0.0/16, the network of the health-checked targets. */
     static Site.Lane lane(Site site, String name) {
         Site.Lane lane = site.lane(name);
         site.offloads(lane, false);

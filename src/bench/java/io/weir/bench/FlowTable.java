@@ -25,8 +25,8 @@ final class FlowTable implements AutoCloseable {
     private static final int LOOKUPS = 64;
 
     /**
-     * The table to measure: Weir's (RECORD) or the baseline's (PAIR). Each has one BPF program that only builds keys,
-     * and one that also looks them up.
+     * The table to measure. RECORD is Weir's flow table, and PAIR is the baseline, a hash map with two entries per
+     * flow. Each constant names two BPF programs: the first only builds keys, and the second also looks them up.
      */
     enum Kind {
         RECORD("make_keys", "look_up"),
@@ -56,8 +56,9 @@ final class FlowTable implements AutoCloseable {
     }
 
     /**
-     * Loads the helper programs of a given checkout. Each revision needs its own, because the maps and the placement of
-     * records can differ. The fields that {@link #add} sets have had the same offsets since commit f321f1a.
+     * Loads the benchmark's BPF programs from another Git checkout of Weir. Each Weir version needs its own build of
+     * these programs, because the maps and the placement of records can differ. The Java code works for all versions,
+     * because the fields that {@link #add} sets have had the same offsets since commit f321f1a.
      */
     FlowTable(Checkout checkout, Function<String, BpfMap> maps) throws IOException {
         this(Files.readAllBytes(checkout.root().resolve("target/bench-bpf/table.bpf.o")), maps, Optional.empty());

@@ -30,7 +30,7 @@ final class Site implements AutoCloseable {
             return "10.1." + number + ".1";
         }
 
-        /** The VIP of this load balancer. The client has a route to it, so it need not be assigned to an interface. */
+        /** The VIP of this load balancer. No interface needs this address, because the client has a route for it. */
         String vip() {
             return "192.0.2." + number;
         }
@@ -46,7 +46,7 @@ final class Site implements AutoCloseable {
         try {
             for (String role : List.of(CLIENT, BACKEND)) {
                 namespaces.make(role);
-                // More client ports, so that the benchmark does not wait for connections in TIME_WAIT.
+                // Widen the ephemeral port range, so that connections in TIME_WAIT do not use up all ports.
                 in(role, "echo '1024 65000' >/proc/sys/net/ipv4/ip_local_port_range");
             }
         } catch (RuntimeException failed) {
@@ -102,7 +102,7 @@ final class Site implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(cleaner);
         } catch (IllegalStateException alreadyEnding) {
-            // The JVM is already shutting down, so the hook cannot be removed. Running it again is harmless.
+            // The JVM is already exiting, so the shutdown hook cannot be removed. A second cleanup is harmless.
         }
     }
 }

@@ -55,7 +55,9 @@ final class WeirTables implements AutoCloseable {
     /** The size of the Maglev lookup table. Weir would choose this size for 1,000 targets. */
     private static final int SLOTS = 65537;
 
-    /** Divide a target group's offset in the BPF map {@code slots} by this to get its offset in {@code members}. */
+    /**
+     * The ratio between a target group's offsets in two BPF maps: {@code slots} (Maglev tables) and {@code members}.
+     */
     private static final int SLOTS_A_MEMBER = 16;
 
     static final int TCP = 6;
@@ -333,8 +335,8 @@ final class WeirTables implements AutoCloseable {
             }
             groups.writeLong(net.v4() ? 0 : 1, 0, (long) SLOTS << 32 | offset);
         }
-        // A group's entry in the map "members" has two counts, followed by the target indices. The counts are the
-        // targets that accept new connections (1), and the targets that only keep their UDP flows (0).
+        // A target group's entry in the map "members" has two counts, followed by the target indices. Here, 1 target
+        // accepts new connections, and 0 targets serve only their existing UDP flows.
         try (MappedArray members = map(MapShape.MEMBERS).map()) {
             members.writeShorts(Math.ceilDiv(offset, SLOTS_A_MEMBER), (short) 1, (short) 0, (short) index);
         }

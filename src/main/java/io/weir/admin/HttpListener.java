@@ -37,7 +37,7 @@ public record HttpListener(String name, String configKey, IpAddress bind, int po
     /**
      * Sets the server's stop timeout, error handler and connection limit.
      *
-     * @param errors answers malformed requests in place of Jetty's error page, which would reveal the server software
+     * @param errors the handler for malformed requests. Jetty's default error page would reveal the server software
      */
     public static NetworkConnectionLimit configure(Server server, int maxConnections, Request.Handler errors) {
         server.setStopTimeout(STOP_TIMEOUT.toMillis());

@@ -21,13 +21,13 @@ import java.util.BitSet;
  */
 final class FlowFrameWriter {
 
-    /** The default frame version. Version 1 is not supported, because it hashed flows differently. */
+    /** The version of frames that need no newer feature. Version 1 hashed flows differently, and is not supported. */
     static final byte VERSION = 2;
 
-    /** The lowest version of CHANGES frames that can carry FIN or RST flags. */
+    /** The version that a frame of flow changes needs if one of its flows has FIN or RST flags. */
     private static final int CLOSE_FLAGS_VERSION = 6;
 
-    /** The version of CHANGES frames with a {@link FlowKind#CROSS_FAMILY} flow. */
+    /** The version that a frame of flow changes needs if one of its flows is translated between IPv4 and IPv6. */
     static final int NEWEST_VERSION = 7;
 
     static final int HEAD = 14;
@@ -37,8 +37,8 @@ final class FlowFrameWriter {
     private FlowFrameWriter() {}
 
     /**
-     * The lowest frame version that can encode this flow: 2 to 5 for PLAIN to DIRECT, 6 with close flags, and 7 for
-     * CROSS_FAMILY.
+     * Returns the lowest frame version that can encode this flow. Each {@link FlowKind} has its own version (2 to 5).
+     * FIN or RST flags need version 6, and translation between IPv4 and IPv6 needs version 7.
      */
     static int versionFor(FlowRecord flow) {
         if (flow.crossesFamilies()) {

@@ -15,13 +15,13 @@ public final class PermissionAdvice {
             "the process has the required capabilities, but this kernel forbids it: its log (dmesg) may name a lockdown or a security"
                     + " module; allow the operation there";
 
-    // Bits of capabilities(7)
+    // The bit of each capability in a capability set; see capabilities(7).
     private static final long NET_ADMIN = 1L << 12;
     private static final long SYS_ADMIN = 1L << 21;
     private static final long PERFMON = 1L << 38;
     private static final long BPF = 1L << 39;
 
-    /** The link target of /proc/PID/ns/user in the initial user namespace, a kernel constant (PROC_USER_INIT_INO). */
+    /** What the symlink /proc/PID/ns/user points to in the host's user namespace (PROC_USER_INIT_INO in the kernel). */
     private static final String HOST = "user:[4026531837]";
 
     private PermissionAdvice() {}

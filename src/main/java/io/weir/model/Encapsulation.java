@@ -7,6 +7,6 @@ public enum Encapsulation {
     NONE,
     /** Packets are wrapped in an outer IP header of the target's address family. */
     IPIP,
-    /** Packets are wrapped in a UDP datagram (Generic UDP Encapsulation). */
+    /** Generic UDP Encapsulation: each packet is wrapped in a UDP datagram. */
     GUE
 }

@@ -60,14 +60,12 @@ public record Flow(
             return 31 * address.hashCode() + port;
         }
 
-        /** Formats the address and port: {@code 10.0.0.1:80}, {@code [2001:db8::1]:80}. */
         @Override
         public String toString() {
             return address.beforePort() + ":" + port;
         }
     }
 
-    /** The packet and byte counts of a connection, in each direction. */
     public record Totals(long packetsToTarget, long bytesToTarget, long packetsToClient, long bytesToClient) {}
 
     /**

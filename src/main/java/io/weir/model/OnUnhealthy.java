@@ -4,6 +4,6 @@ package io.weir.model;
 /** What happens to the established TCP connections of a target that has failed or was removed. */
 public enum OnUnhealthy {
     KEEP,
-    /** The connections are closed, and their clients get a TCP reset. */
+    /** Weir closes the target's connections, and sends their clients a TCP reset. */
     RESET
 }

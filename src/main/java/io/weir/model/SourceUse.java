@@ -11,7 +11,6 @@ import java.util.Optional;
  */
 public record SourceUse(String proxy, Optional<IpAddress> address, Origin origin, int targets) {
 
-    /** Why this source address was chosen. */
     public enum Origin {
         LISTED("it is in :source-addresses"),
         VIP("the VIP lies in the targets' network"),

@@ -96,8 +96,8 @@ public final class Maglev {
 
         int[] take(int[] quotas, int[] order) {
             int rounds = Math.min(MAX_ROUNDS, Arrays.stream(quotas).max().orElseThrow());
-            // After n rounds, a target must have floor(quota * n / rounds) slots. Computing that with a division for
-            // each target and round would dominate the run time. So the loop adds up quotas and carries the remainder.
+            // After n rounds, a target must own floor(quota * n / rounds) slots. A division per target and round would
+            // be too slow. So each round adds the quota to a counter, which yields a slot whenever it reaches "rounds".
             int[] carried = new int[quotas.length];
             for (int round = 0; round < rounds; round++) {
                 for (int place = 0; place < quotas.length; place++) {
@@ -118,7 +118,7 @@ public final class Maglev {
             long[] bits = taken;
             int back = skip[place] - size;
             while ((bits[slot >> 6] >>> slot & 1) != 0) {
-                // Wrap around without a branch, which the processor would mispredict half of the time.
+                // Advance by skip modulo size. An "if" for the wrap-around would be mispredicted half of the time.
                 slot += back;
                 slot += slot >> 31 & size;
             }

@@ -25,7 +25,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void seeds_that_are_not_members_are_retried_indefinitely() {
+    void seed_addresses_that_have_not_joined_the_cluster_are_retried_indefinitely() {
         assertThat(asked(Set.of(address(2)))).containsExactly(address(3));
     }
 
@@ -36,7 +36,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void new_seeds_replace_the_old_ones_and_exclude_this_node() {
+    void a_new_seed_list_replaces_the_old_list_and_the_nodes_own_address_is_skipped() {
         missing.seeds(List.of(address(1), address(3), address(4)));
         assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(3), address(4));
     }
@@ -60,7 +60,7 @@ class MissingPeersTest {
     }
 
     @Test
-    void a_forgotten_seed_address_is_still_contacted_but_no_longer_reported_as_missing() {
+    void a_seed_that_the_operator_told_the_node_to_forget_is_still_contacted_but_not_reported_as_missing() {
         missing.met(address(9));
 
         missing.forget(Set.of(address(3), address(9))::contains);

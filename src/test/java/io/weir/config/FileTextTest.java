@@ -47,7 +47,7 @@ final class FileTextTest {
     }
 
     @Test
-    void ten_thousand_proxies_load() throws IOException {
+    void a_file_with_ten_thousand_proxies_can_be_loaded() throws IOException {
         StringBuilder text = new StringBuilder("{:proxies [\n");
         for (int i = 0; i < 10_000; i++) {
             text.append("{:name \"p").append(i).append("\" :listen {:interfaces [\"eth0\"] :port ");

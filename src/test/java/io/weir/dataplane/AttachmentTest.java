@@ -43,7 +43,7 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AttachmentTest {
 
-    /** The programs of another tool. They have the names of Weir's programs, so only their ids differ. */
+    /** BPF programs that simulate another tool. They have the same names as Weir's programs, but different ids. */
     private static final String FOREIGN_PROGRAMS = """
             #include <linux/bpf.h>
             #include <linux/pkt_cls.h>
@@ -111,7 +111,7 @@ class AttachmentTest {
     }
 
     @Test
-    void previous_mode_stays_attached_if_the_driver_refuses_the_new_one() throws Exception {
+    void the_program_stays_attached_in_its_old_xdp_mode_if_the_driver_refuses_the_new_mode() throws Exception {
         namespaces.in("lb", "ip link add tunnel type vxlan id 7 dstport 4789");
         inside(() -> {
             int index = NetworkInterfaces.index("tunnel").orElseThrow();

@@ -46,7 +46,7 @@ public final class RoutedCluster implements AutoCloseable {
     private final Map<Place, BackgroundProcess> birds = new ConcurrentHashMap<>();
     private Layout layout = Layout.DIRECT_RETURN;
 
-    /** How the nodes forward. */
+    /** The forwarding mode of the nodes and, for full NAT, their choice of source addresses. */
     public enum Layout {
         DIRECT_RETURN,
         /** Full NAT. Each node uses its own address in the backends' network as the source address. */
@@ -173,8 +173,8 @@ public final class RoutedCluster implements AutoCloseable {
     }
 
     /**
-     * Starts BIRD with real-time priority. The test's hosts share the CPUs, so their load could otherwise delay BFD
-     * packets. Real hosts have their own CPUs.
+     * Starts the BIRD routing daemon with real-time priority. All simulated hosts share the same CPUs, so the load of
+     * one host could otherwise delay the BFD packets of another. Real hosts do not have this problem.
      */
     private BackgroundProcess bird(String role, Path file) {
         home(role).toFile().mkdirs();
@@ -218,7 +218,7 @@ public final class RoutedCluster implements AutoCloseable {
                         .toArray(String[]::new));
     }
 
-    /** Like {@link #weir}, but runs {@code weir doctor} in a process that has the node's state directory. */
+    /** Runs {@code weir doctor} on a node. It needs a separate process, to use the node's own state directory. */
     public String doctor(Place place) {
         return rack.in(
                 place.role(),
@@ -237,7 +237,7 @@ public final class RoutedCluster implements AutoCloseable {
         return trace;
     }
 
-    /** Starts the node, and its BIRD if that is not running yet. */
+    /** Starts a Weir node. Also starts the BIRD routing daemon on the node's host, unless it is already running. */
     public void start(Place place) {
         birds.computeIfAbsent(place, _ -> bird(place.role(), home(place.role()).resolve("bird/bird.conf")));
         BackgroundProcess daemon = BackgroundProcess.start(
@@ -262,8 +262,8 @@ public final class RoutedCluster implements AutoCloseable {
     }
 
     /**
-     * Cuts the host's cables, ends its programs, and removes the state that a reboot would lose. Returns the time of
-     * the cut.
+     * Simulates a power failure: disconnects the host's links, stops its programs, and removes the state that a reboot
+     * would lose. Returns the time at which the links were disconnected.
      */
     public Instant powerOff(Place place) {
         Instant cut = rack.cut(place);
@@ -273,7 +273,7 @@ public final class RoutedCluster implements AutoCloseable {
         return cut;
     }
 
-    /** Like {@code weir detach}, but starts no process. */
+    /** Detaches a node's data path as {@code weir detach} does, but inside the test's own JVM. */
     public void detach(Place place, boolean force) {
         DirectCommands.run(rack.path(place.role()), pins(place), node -> node.detach(force));
     }
@@ -305,7 +305,7 @@ public final class RoutedCluster implements AutoCloseable {
         });
     }
 
-    /** The last part of a node's addresses, which is the same in both families. */
+    /** Returns the host number of a node, such as 2 for 10.0.0.2. The node's IPv6 address ends in the same number. */
     private static String hop(Place place) {
         return place.address().substring("10.0.0.".length());
     }
@@ -332,7 +332,7 @@ public final class RoutedCluster implements AutoCloseable {
         return rack.http(place).metrics();
     }
 
-    /** Waits until these nodes know each other's connections. */
+    /** Waits until these nodes have replicated their connections to each other. */
     public void awaitSync(Place... places) {
         List<String> wanted = List.of(
                 "lb_cluster_nodes_total{state=\"alive\"} " + places.length,
@@ -358,6 +358,6 @@ public final class RoutedCluster implements AutoCloseable {
         Stream.of(daemons.values(), birds.values(), others).flatMap(Collection::stream).toList().parallelStream()
                 .forEach(BackgroundProcess::close);
         rack.close();
-        Leftovers.remove(Leftovers.ownName(rack.prefix())); // else the next cluster would reuse the pinned BPF maps
+        Leftovers.remove(Leftovers.ownName(rack.prefix())); // so that the next test starts without pinned maps
     }
 }

@@ -10,15 +10,15 @@ final class Wire {
     static final int RESPONSE = 256;
     static final int PUSH = 200;
 
-    /** The interval between requests of a busy connection, and between messages that the server sends by itself. */
+    /** How often a busy client sends a request, and how often the server pushes an unsolicited message. */
     static final int BEAT_MILLIS = 200;
 
     /** The server name in the first message of a connection. */
     static final String NAME = "drill.test";
 
     /**
-     * The length of a connection's first message, a ClientHello whose random field holds the connection's kind and
-     * number.
+     * The length of a connection's first message. That message is a TLS ClientHello. Its "random" field carries the
+     * type and the number of the test connection.
      */
     static final int HELLO = 61 + NAME.length();
 

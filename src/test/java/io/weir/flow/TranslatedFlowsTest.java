@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the replication of full NAT flows in a cluster of two current nodes and one node of each older version. */
+/** Tests the replication of full NAT flows. Two nodes run the current version, and two simulate older versions. */
 class TranslatedFlowsTest {
 
     private static final Duration MOMENT = Duration.ofMillis(300);
@@ -43,7 +43,7 @@ class TranslatedFlowsTest {
     }
 
     @Test
-    void each_node_receives_only_the_flow_types_that_its_version_supports() {
+    void replication_sends_each_node_only_the_flow_types_that_its_version_supports() {
         one.open(1);
         one.splice(2, 7);
         Way plain = open(3, Flows.numbered(3), 2003, false);
@@ -97,7 +97,7 @@ class TranslatedFlowsTest {
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         Way other = open(1, Flows.numbered(1), 2002, false);
-        nodes.relink(one, first); // reconnecting makes node one rescan its flows and update its checksums
+        nodes.relink(one, first); // reconnecting to any peer makes lb-1 rescan its flows and update its checksums
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
 
         assertThat(two.tables.way(SideBySide.key(1))).contains(other);

@@ -12,7 +12,7 @@ abstract class CircuitCases {
 
     /** How a server fails. */
     private enum Failure {
-        /** Nothing listens, so the SYN is answered by a RST. */
+        /** No process listens on the server's port, so the server answers each SYN with an RST. */
         REFUSES {
             @Override
             void begin(ControlSite control) {
@@ -67,7 +67,10 @@ abstract class CircuitCases {
                 failure.name().toLowerCase(java.util.Locale.ROOT), unanswered, console.reason(2));
     }
 
-    /** A target without a port keeps the client's port, so the two proxies reach different services on one host. */
+    /**
+     * Both proxies have the same target, which is configured without a port, so Weir keeps each packet's destination
+     * port. The proxies listen on different ports, and therefore reach different services on the target's host.
+     */
     @Test
     void errors_through_one_proxy_do_not_open_the_circuit_of_another_proxy() {
         ControlSite control = shared.withNewService(1, "", "");

@@ -36,8 +36,8 @@ record Console(Host host) {
     }
 
     /**
-     * Sends a request, which must succeed. This uses a plain socket, because the JDK's HTTP clients would reuse
-     * a connection to the same address on another host.
+     * Sends a request, which must succeed. This uses a plain socket, because every simulated host serves the API on
+     * 127.0.0.1. The JDK's HTTP clients would reuse a pooled connection that leads to the wrong host.
      */
     private JsonNode call(String method, String path, String body) {
         String request = method + " /api/v1/" + path;

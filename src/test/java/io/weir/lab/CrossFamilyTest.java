@@ -12,8 +12,9 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs {@link CrossFamilyCases} with a gigabyte in each direction. The property {@code weir.megabytes} changes that
- * amount. Also runs {@link FragmentationCases}, so that testing both on another kernel needs only one VM boot.
+ * Runs {@link CrossFamilyCases}, which transfer a gigabyte in each direction unless the property {@code weir.megabytes}
+ * sets another amount. This class also runs {@link FragmentationCases}, so that one VM boot is enough to run both
+ * suites on another kernel.
  */
 @LabTest
 @Tag("slow")

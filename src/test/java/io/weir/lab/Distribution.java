@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The number of connections of each server, and the servers' weights. */
+/** How many connections each server received, together with the servers' configured weights. */
 record Distribution(List<Integer> counts, List<Integer> weights) {
 
     Distribution {

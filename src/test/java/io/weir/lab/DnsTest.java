@@ -136,7 +136,9 @@ class DnsTest {
             }
         }
 
-        /** Closes the socket and waits for its thread. The port is free for another server only after that. */
+        /**
+         * Closes the socket and waits for the receiving thread to exit. Until then, no other server can bind the port.
+         */
         @Override
         public void close() {
             socket.close();

@@ -145,7 +145,7 @@ final class MockServer implements AutoCloseable {
         }
     }
 
-    /** Sends the replies that precede any request, and returns the rest of the dialogue. */
+    /** Sends the messages that a server sends unasked, such as a banner. Returns the replies that need a request. */
     private List<Reply> greet(Socket socket) throws IOException {
         for (Reply reply :
                 dialogue.stream().takeWhile(first -> !first.followsRequest()).toList()) {
@@ -207,8 +207,9 @@ final class MockServer implements AutoCloseable {
     }
 
     /**
-     * Returns a reply for each health check step that expects one. The other steps are skipped: the checker does not
-     * wait after them, so the server may receive their data in the same read as the next step's data.
+     * Returns the server's replies for a health check that consists of send and expect steps. Steps that expect no
+     * reply are skipped. The checker does not pause after such a step, so the server may read that step's data together
+     * with the data of the next step.
      */
     private static Stream<Reply> steps(HealthCheck check) {
         return check.options().steps().stream()

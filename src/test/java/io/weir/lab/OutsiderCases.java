@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that another local user, a neighbour on the link and a web page can neither control nor read a node. */
+/** Tests that outsiders cannot control or read a node: other local users, hosts on the same link, and web pages. */
 abstract class OutsiderCases {
 
     private static final String SOMEBODY = "setpriv --reuid=65534 --regid=65534 --clear-groups ";
@@ -166,7 +166,7 @@ abstract class OutsiderCases {
         }
     }
 
-    /** Tries all ports at the same time, because each attempt takes the whole timeout. */
+    /** Asserts that none of the ports answers. Tries them concurrently, because each attempt waits for a timeout. */
     private void assertUnanswered(String address, Integer... ports) {
         InetAddress any = new InetSocketAddress(0).getAddress();
         Queue<Integer> untried = new ConcurrentLinkedQueue<>(List.of(ports));

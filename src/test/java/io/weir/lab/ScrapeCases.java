@@ -26,7 +26,10 @@ abstract class ScrapeCases {
         this.control = shared.withNewService(2, "", METRICS);
     }
 
-    /** Returns the metrics without those of earlier tests' targets, which disappear when their connections end. */
+    /**
+     * Scrapes the metrics, and keeps only this test's targets. The targets of earlier tests are left out, because their
+     * metrics disappear as soon as their last connections end.
+     */
     private Exposition scrape() {
         Exposition all = Exposition.parse(control.site().balancer().run("curl -sSf http://127.0.0.1:9090/metrics"));
         String port = control.target(1).portText();
@@ -37,7 +40,7 @@ abstract class ScrapeCases {
         return new Exposition(own, all.types(), all.helps());
     }
 
-    /** Opens connections until the metrics were scraped often enough. Returns the number of answers per server. */
+    /** Opens connections until {@code SCRAPES} scrapes have completed. Returns the number of answers per server. */
     private SortedMap<String, Integer> connect(AtomicInteger scrapes) {
         SortedMap<String, Integer> all = new TreeMap<>();
         do {
@@ -60,7 +63,7 @@ abstract class ScrapeCases {
                 scrapes.incrementAndGet();
             }
         } finally {
-            scrapes.addAndGet(SCRAPES); // stops the clients even if a check has failed
+            scrapes.addAndGet(SCRAPES); // makes the clients' loop end, even if an assertion has failed
         }
     }
 

@@ -32,7 +32,7 @@ final class Site implements AutoCloseable {
     /** The port of a second service, which sends back what it receives. */
     static final int ECHO_PORT = 9000;
 
-    /** The offloads on the cables of a site. */
+    /** Whether checksum and segmentation offloads are enabled on the test network's veth interfaces. */
     enum Frames {
         /** The veth default: segments can be up to 64 KB long, and their checksums are incomplete. */
         OFFLOADED,
@@ -49,7 +49,7 @@ final class Site implements AutoCloseable {
     private final Function<Integer, String> v6;
     private final List<Link> cables;
 
-    /** The switch's port to the load balancer. Empty in a two-arm site. */
+    /** The switch port that leads to the load balancer. Empty in the two-arm topology, which has no switch. */
     private final Optional<Link> switchPort;
 
     private Frames frames;
@@ -183,7 +183,7 @@ final class Site implements AutoCloseable {
         return List.copyOf(cables);
     }
 
-    /** Adds a host that is connected to this new interface of the load balancer. Neither end has an address. */
+    /** Adds a host, and links it to a new load balancer interface named {@code device}. Assigns no IP addresses. */
     Host addHost(String role, String device) {
         Host host = lab.host(role);
         cables.add(cable(lab, balancer, device, host, frames));
@@ -191,9 +191,10 @@ final class Site implements AutoCloseable {
     }
 
     /**
-     * Changes the attach mode of a running node. Afterwards the cables have offloads unless the mode is native XDP.
+     * Changes the attach mode of a running node. Afterwards, offloads are enabled on the veth interfaces, unless the
+     * new mode is native XDP.
      *
-     * @param reconfigure gives the node its new mode
+     * @param reconfigure the action that switches the node to the new mode
      */
     void switchTo(XdpMode mode, Runnable reconfigure) {
         // Offloads must be off before native XDP is attached, and cannot be turned on until it is detached.
@@ -210,7 +211,7 @@ final class Site implements AutoCloseable {
         }
     }
 
-    /** Removes the cable between client and load balancer, with both interfaces. Two-arm sites only. */
+    /** Deletes the veth pair between the client and the load balancer. Works only in the two-arm topology. */
     void pullFront() {
         balancer.run("ip link del front");
     }
@@ -220,7 +221,7 @@ final class Site implements AutoCloseable {
         cable(lab, balancer, "front", client, frames);
     }
 
-    /** Assigns the addresses of the link between client and load balancer again, after {@link #plugFront}. */
+    /** Restores the IP addresses on the client's link, after {@link #plugFront} has recreated that link. */
     void addressFront() {
         front(balancer, "front");
         client(client);
@@ -276,7 +277,7 @@ final class Site implements AutoCloseable {
         return withPort(desired, ECHO_PORT);
     }
 
-    /** Adds a proxy for another port, which leads to the same port of the first server. */
+    /** Adds an IPv4 and an IPv6 proxy that listen on {@code port} and forward to the same port of the first server. */
     Desired withPort(Desired desired, int port) {
         List<Proxy> proxies = new ArrayList<>(desired.proxies());
         proxies.add(onPort("port" + port, VIP_V4, serverV4(1), port));

@@ -25,8 +25,8 @@ final class Conversation {
     private static final byte[] RESPONSE = ClientHello.noise(90);
 
     /**
-     * Where a packet in flight is. FED is for packets that the data path has generated and sent to itself, to be
-     * processed like packets from the client.
+     * The part of the path on which a packet is in flight. FED holds the packets that the data path has generated and
+     * injected into its own input, where they are processed like packets from the client.
      */
     enum Leg {
         FROM_CLIENT,
@@ -127,12 +127,12 @@ final class Conversation {
         assertThat(chosen != null || !model.isOverdue()).as("called in time").isTrue();
     }
 
-    /** Delivers all packets in their order, until none is left. */
+    /** Delivers the packets in flight in order, and then the packets that they cause, until the network is empty. */
     void settle() {
         settle(Leg.values());
     }
 
-    /** Delivers the packets in flight on the given parts of the path, until none is left there. */
+    /** Delivers the packets that are in flight on the given legs of the path, until those legs are empty. */
     void settle(Leg... legs) {
         for (List<Flight> next = take(legs); !next.isEmpty(); next = take(legs)) {
             next.forEach(this::deliver);

@@ -50,7 +50,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void a_connection_that_bypasses_the_vip_is_not_reset_if_it_reuses_a_deleted_flows_port(Family family) {
+    void a_direct_connection_to_a_target_may_reuse_the_client_port_of_a_deleted_flow(Family family) {
         run(family, story -> {
             story.handshake();
             delete(story);
@@ -100,7 +100,7 @@ class DeletedFlowsTest extends SurroundedTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
-    void an_rst_for_a_deleted_flow_does_not_reach_a_new_connection_that_reuses_its_nat_source_port(Family family) {
+    void an_rst_for_a_deleted_flow_does_not_reach_a_new_connection_on_the_same_nat_port(Family family) {
         run(family, story -> {
             story.forwardBy(FullNatRows.FULL_NAT);
             Translated first = Translated.usual(story).connects();

@@ -20,7 +20,7 @@ public final class Dissector {
         this.frame = frame;
     }
 
-    /** The names of the wrong checksums; empty if all are right. */
+    /** Returns the names of the frame's incorrect checksums, or an empty list if all are correct. */
     public static List<String> wrongChecksums(byte[] frame) {
         return dissect(frame).wrong;
     }
@@ -59,8 +59,8 @@ public final class Dissector {
     }
 
     /**
-     * Parses an IPv4 header. {@code inside} is "quoted " for a packet that is quoted in an ICMP error, and empty
-     * otherwise. A quoted packet may be truncated.
+     * Parses an IPv4 header. {@code inside} is a label: "quoted " for the packet inside an ICMP error, and otherwise
+     * empty. The packet inside an ICMP error may be truncated.
      */
     private void ipv4(int at, int end, String inside) {
         int header = (u8(at) & 15) * 4;

@@ -30,7 +30,7 @@ import java.util.Set;
  * @param flags the bits of {@code enum service_flag}
  * @param sources the hosts whose addresses are used as NAT source addresses
  * @param ports the number of NAT source ports, starting at {@link #FIRST_PORT}
- * @param vips the listeners' first VIP, if they translate between address families
+ * @param vips the first VIP of the listeners; set only if the listeners translate between IPv4 and IPv6
  */
 public record Modes(int flags, List<Role> sources, int ports, int share, int shares, int guePort, List<Role> vips) {
 
@@ -42,7 +42,9 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
 
     private static final int SETS = 2;
 
-    /** Returns modes with only one NAT source port, so that tests can predict the port. */
+    /**
+     * Returns forwarding settings with these flags and a single NAT source port, so that tests can predict the port.
+     */
     public static Modes of(Flag... flags) {
         return new Modes(Flag.bits(Set.of(flags)), List.of(), 1, 0, 1, 0, List.of());
     }
@@ -86,8 +88,8 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
                             NodeAbi.Settings.ROUTE_INTERFACE,
                             surroundings.index(Side.NARROW))
                     .forEach((field, value) -> settings.writeInt(0, field.offset(), value));
-            // Clear the filter with which the data path skips packets that are not for a VIP. Otherwise it could skip
-            // the replies to the NAT source addresses.
+            // The data path has a filter that quickly skips packets that are not addressed to a VIP. Disable the
+            // filter, because it could also skip replies that are addressed to a NAT source address.
             for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
                 settings.writeInt(0, NodeAbi.Settings.NO_VIPS.offset() + 4L * word, 0);
             }

@@ -113,7 +113,7 @@ final class SpliceRows {
                         Tenants.everywhere("a flow stays spliced after both FINs", (story, caller) -> {
                             caller.connects();
                             ContestRows.closes(caller);
-                            caller.receives(caller.synAck()); // a late duplicate, which opens no new connection
+                            caller.receives(caller.synAck()); // a late duplicate SYN-ACK must not reopen the flow
                             assertThat(story.path().tables().count(Tables.State.CLOSING))
                                     .isOne();
                             caller.talks();

@@ -14,7 +14,7 @@ class HybridClockTest {
     private static final NodeId TWO = new NodeId("lb-2");
 
     @Test
-    void the_clock_follows_the_wall_clock() {
+    void the_hybrid_logical_clock_follows_the_wall_clock() {
         assertThat(HybridClock.of(ONE).ticked(1_000).ticked(2_000).time()).isEqualTo(new HybridTime(2_000, 0, ONE));
     }
 
@@ -66,7 +66,7 @@ class HybridClockTest {
     }
 
     @Test
-    void a_counter_overflow_advances_to_the_next_millisecond() {
+    void the_clock_advances_to_the_next_millisecond_when_its_logical_counter_overflows() {
         HybridTime full = new HybridTime(7, Integer.MAX_VALUE, TWO);
 
         assertThat(HybridClock.of(ONE).heard(full, 7).ticked(7).time()).isEqualTo(new HybridTime(8, 0, ONE));

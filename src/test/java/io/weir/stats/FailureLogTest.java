@@ -30,7 +30,7 @@ class FailureLogTest {
     }
 
     @Test
-    void each_omitted_failure_is_counted_in_only_one_summary_line() {
+    void a_summary_line_counts_only_the_failures_omitted_since_the_previous_summary() {
         try (Subscription<FailureLog.Entry> lines = log.subscribe(10)) {
             source.omitted = 7;
             log.logOmitted();

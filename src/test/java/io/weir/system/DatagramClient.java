@@ -23,8 +23,8 @@ import java.util.concurrent.locks.LockSupport;
 final class DatagramClient implements Runnable {
 
     /**
-     * The number of requests in a long flow with {@code :per-datagram}. The smallest share of a server is 1/11, so the
-     * chance that it gets none of them is below 10^-8.
+     * The number of requests in a long flow with {@code :per-datagram}. It is high so that every server gets a request.
+     * Even for the server with the smallest share (1/11), the chance of getting no request is below 10^-8.
      */
     static final int SPREAD_QUESTIONS = 200;
 
@@ -82,8 +82,8 @@ final class DatagramClient implements Runnable {
     }
 
     /**
-     * Whether this client sends datagrams that exceed the MTU. An IPv6 client does not do so through a tunnel, because
-     * Weir cannot split IPv6 fragments again to make room for the tunnel header.
+     * Whether this client sends datagrams that exceed the MTU. IPv6 clients of a service with a tunnel do not. Their
+     * fragments would leave no room for the tunnel header, and Weir cannot split an IPv6 fragment further.
      */
     private boolean sendsLargeDatagrams() {
         Service service = flow.plan.service();
@@ -97,9 +97,10 @@ final class DatagramClient implements Runnable {
         byte[] question = new byte[sendsLargeDatagrams() ? random.nextInt(MTU, LARGEST) : 8 + random.nextInt(1000)];
         random.nextBytes(question);
         ByteBuffer.wrap(question).putChar((char) flow.id);
-        // In IPv6, only the sender may fragment. A client on a node sends over the loopback interface, whose MTU is
-        // large, so its first large datagram is not fragmented and causes an ICMP error. The socket reports that error
-        // once. After that, the kernel knows the path MTU.
+        // Expect one send error if the client runs on a load balancer node and sends large IPv6 datagrams. The client's
+        // route uses the loopback interface, whose MTU is large, so the kernel does not fragment the first datagram. In
+        // IPv6 only the sender may fragment, so that datagram causes an ICMP error. The socket reports the error once,
+        // and from then on the kernel knows the path MTU.
         boolean mayLearnMtu = isOnNode && sendsLargeDatagrams() && flow.plan.family() == Address.Family.V6;
         int receivedBefore = flow.datagramsReceived.get();
         for (int tries = flow.plan.isDenied() ? 1 : TRIES; ; tries--) {

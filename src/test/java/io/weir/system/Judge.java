@@ -83,8 +83,8 @@ record Judge(History history) {
         }
         InetSocketAddress peer = one.peer.orElseThrow();
         List<Address> allowed = new ArrayList<>(service.sourceAddresses());
-        // Just after a failover, a node may not have noticed that it now holds the VIP. It then uses its own address as
-        // the NAT source instead of the VIP.
+        // A node normally uses the VIP as its NAT source address here. But just after a failover, the node may not have
+        // noticed that it holds the VIP, so its own host address is accepted too.
         if (service.has(NO_ADDRESS) && history.openedIn(Rule.MOVING, one)) {
             allowed.addAll(List.of(Address.node(service.serverNet(), 0), Address.node(service.serverNet(), 1)));
         }
@@ -146,10 +146,10 @@ record Judge(History history) {
     }
 
     /**
-     * Whether a connection respects session persistence. It must reach the same server as the client's latest
-     * connection, unless the pool of targets has changed. In an active-active cluster, a node may not have received the
-     * replica of the latest connection yet. So the server of an older connection is also accepted, if that connection
-     * began at most {@code REPLICATION_SECONDS} before the latest.
+     * Whether a connection respects session persistence: it must reach the same server as the client's previous
+     * connection, unless the pool of targets has changed. An active-active cluster gets some tolerance, because a node
+     * may not have learned of the previous connection yet. There, the server of any connection that began up to {@code
+     * REPLICATION_SECONDS} before the previous connection is accepted too.
      */
     private boolean follows(List<Connection> earlier, Connection one) {
         double delay = one.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
@@ -171,13 +171,13 @@ record Judge(History history) {
 
     private static boolean isPersistent(Connection one) {
         Service service = one.plan.service();
-        // Skip the clients that appear in access list files. Such a client may open its first connections concurrently.
-        // It has no persistence entry yet, so these connections can reach different servers.
+        // Skip the clients that are listed in allow or deny files, because they may open their first connections
+        // concurrently. No persistence entry exists at that time, so those connections can reach different servers.
         if (Address.LISTED_CLIENTS.contains(one.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }
-        // Table-based persistence is not checked for UDP, because the entry is created only after a flow has lasted for
-        // some time.
+        // UDP is exempt from the check of table-based persistence, because Weir stores a client's server in the table
+        // only after the UDP flow has lasted for some time.
         return service.has(HASHED_PERSISTENCE) || service.has(STORED_PERSISTENCE) && one.plan.kind() != Kind.UDP;
     }
 
@@ -191,9 +191,9 @@ record Judge(History history) {
     }
 
     /**
-     * Whether the pool of targets changed between the two connections' target selections. The connection that began
-     * first may be the last to get a target: if its client sends nothing, the node waits for the TLS ClientHello until
-     * a timeout.
+     * Whether the pool of targets changed between the moments at which the two connections got their targets. Either
+     * connection may have got its target last. With SNI routing, a connection whose client sends nothing gets a target
+     * only after the node's wait for the TLS ClientHello has timed out.
      */
     private boolean mayMove(Connection before, Connection after) {
         double lastServed = Math.max(before.served, after.served);

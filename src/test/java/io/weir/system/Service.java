@@ -68,7 +68,7 @@ record Service(int number, Set<Feature> features) {
         return has(DUAL_STACK) ? List.of(Family.values()) : List.of(has(IPV4) ? Family.V4 : Family.V6);
     }
 
-    /** The address family of the targets that serve a family of clients. */
+    /** Returns the address family (IPv4 or IPv6) of the targets that serve clients of the given address family. */
     Family targetFamily(Family clients) {
         if (!has(CROSS_FAMILY)) {
             return clients;
@@ -159,9 +159,9 @@ record Service(int number, Set<Feature> features) {
     }
 
     /**
-     * Whether the proxy's configuration lists NAT source addresses. Without a list, a node in the one-switch topology
-     * uses the VIP as the source. If no VIP has the targets' address family, the node would use the host's address
-     * instead, and connections would not survive a failover. A list is therefore needed in that case.
+     * Whether the proxy's configuration lists NAT source addresses. The list is also required if all hosts are on one
+     * switch and no VIP has the targets' address family. On one switch, a node normally uses the VIP as its NAT source.
+     * Without a suitable VIP it would use its host address, and connections would not survive a failover.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

@@ -45,7 +45,7 @@ final class CommandConnections {
 
     private static final class Handler extends URLStreamHandler {
 
-        /** A URL that was made before this handler was installed, and so still has the JDK's handler. */
+        /** Gives access to the JDK's own HTTP handler, because this URL is created before our handler is installed. */
         private final URL original;
 
         Handler() {
@@ -71,7 +71,7 @@ final class CommandConnections {
             return watched(withOriginalHandler(url).openConnection(proxy));
         }
 
-        @SuppressWarnings("deprecation") // only this constructor takes over the handler of another URL
+        @SuppressWarnings("deprecation") // only this deprecated constructor can copy another URL's protocol handler
         private URL withOriginalHandler(URL url) throws IOException {
             return new URL(original, url.toExternalForm());
         }

@@ -127,7 +127,7 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** @param dead all dead nodes, including those that died before the synchronization began */
+    /** Describes the result of a sync with the peers. {@code dead} includes nodes that died before the sync began. */
     private RouteResponse.Done done(SyncResult result, Set<NodeId> dead) {
         List<String> parts = new ArrayList<>();
         if (result.isAlone()) {
@@ -154,7 +154,7 @@ record ClusterRoutes(ManagedNode node, Cluster cluster) {
 
     /**
      * Returns a warning if the node uses BGP and has a source NAT address outside the announced source networks.
-     * Replies to such an address reach only this node, so connections that use it need this node even after a failover.
+     * Replies to that address can reach only this node, so the address's connections break if this node goes down.
      */
     private String fullNatWarning() {
         BgpStatus bgp = node.bgp().get();

@@ -27,8 +27,8 @@ final class UsageProblem {
     }
 
     /**
-     * @param otherErrors the other errors in the command line. An unknown option among them is reported in preference
-     *     to a missing argument.
+     * @param otherErrors the other errors in the command line. If {@code exception} is about a missing argument and one
+     *     of these errors is an unknown option, the unknown option is reported instead.
      */
     static String of(ParameterException exception, Stream<Exception> otherErrors) {
         return switch (exception) {

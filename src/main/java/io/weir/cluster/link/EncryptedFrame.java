@@ -1,8 +1,8 @@
 package io.weir.cluster.link;
 
 /**
- * A frame of a link. On the wire, its length (4 bytes) is followed by the encrypted type (1 byte) and content, and an
- * authentication tag (16 bytes). Links without keys have no encryption and no tag.
+ * A frame on a connection between two nodes. Its wire format is: length (4 bytes), type (1 byte), content, and an
+ * authentication tag (16 bytes). Type and content are encrypted. Without a cluster key, there is no encryption or tag.
  */
 record EncryptedFrame(Type type, byte[] content) {
 
@@ -13,7 +13,7 @@ record EncryptedFrame(Type type, byte[] content) {
         IDENTITY,
         /** Carries application data, such as gossip, target state or replicated flows. */
         DATA,
-        /** Requests an {@link #ANSWER}, which shows that all earlier frames have arrived. */
+        /** Requests an {@link #ANSWER} frame, with which the peer confirms that it has received all earlier frames. */
         ASK,
         ANSWER
     }

@@ -44,16 +44,16 @@ record Handshake(
 
     /**
      * Runs the handshake on the side that opened the connection. This node sends its identity only after {@code check}
-     * has accepted the peer.
+     * has accepted the peer's identity.
      *
-     * @throws RefusedLinkException if the peer fails the handshake, with {@link LinkRefusal#NO_KEY} if it has none of
-     *     this node's keys
+     * @throws RefusedLinkException if the peer fails the handshake. The reason is {@link LinkRefusal#NO_KEY} if the two
+     *     nodes share no key
      */
     Session call(LinkKind kind, AnswerCheck check, InputStream in, OutputStream out) throws IOException {
         return call(kind, check, _ -> self, in, out);
     }
 
-    /** @param introduction creates this node's identity, given the identity of the node that answered */
+    /** @param introduction given the peer's identity, returns the identity that this node sends to the peer */
     Session call(
             LinkKind kind, AnswerCheck check, UnaryOperator<Identity> introduction, InputStream in, OutputStream out)
             throws IOException {
@@ -118,7 +118,7 @@ record Handshake(
         writer.write(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, self.bytes()));
         writer.flush();
         Optional<EncryptedFrame> frame = reader.next(IDENTITY_BYTES);
-        if (frame.isEmpty() && hello.version() > Hello.FIRST) { // the caller has the key, but rejected our identity
+        if (frame.isEmpty() && hello.version() > Hello.FIRST) { // the peer has the key, but hung up on seeing our ID
             throw new DeclinedLinkException("the caller wanted another node");
         }
         return new Session(hello.kind(), identity(frame), reply.key(), keys.forwardSecret(), reader, writer);

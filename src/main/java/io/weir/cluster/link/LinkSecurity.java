@@ -1,7 +1,7 @@
 package io.weir.cluster.link;
 
 /**
- * The security requirements of links.
+ * The security requirements for connections between the nodes of a cluster.
  *
  * @param keyring the cluster's keys. Without keys, connections are not encrypted
  * @param requireForwardSecrecy whether to refuse versions without forward secrecy

@@ -13,8 +13,8 @@ import java.util.UUID;
 import java.util.function.UnaryOperator;
 
 /**
- * Performs a handshake with a node to diagnose connectivity. The handshake is completed, because nodes with protocol
- * version 1 count an aborted one as an error. No data follows, so this host does not join the cluster.
+ * Tests connectivity by performing a handshake with a node. This class completes the handshake, because a node with
+ * protocol version 1 counts an aborted handshake as an error. No data follows, so this host does not join the cluster.
  */
 public final class TestHandshake {
 
@@ -65,7 +65,7 @@ public final class TestHandshake {
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         SecureRandom random = new SecureRandom();
-        // A node dials back the address that its caller advertises. To prevent that, advertise the node's own address.
+        // The tested node would connect back to the address in our identity. To prevent that, send it its own address.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         UnaryOperator<Identity> atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
         return new Handshake(

@@ -245,7 +245,7 @@ public final class RevisionFiles implements RevisionStore {
         record.write(revision, unresolved);
     }
 
-    /** Returns the record of the revision that the node ran last. It exists even if the revision's file is lost. */
+    /** Returns the number and id of the revision that the node ran last, even if that revision's file is lost. */
     public Optional<RunRecord.Entry> last() {
         return last;
     }

@@ -26,14 +26,14 @@ public interface Revisions {
      * The result of a change.
      *
      * @param parent the id of the revision that the change is compared with
-     * @param effects how the change affects traffic. Only a dry run counts connections
-     * @param isNew false if the text equals that of the current revision
+     * @param effects how the change affects traffic. The number of affected connections is included only in a dry run
+     * @param isNew false if the proposed configuration text equals the text of the current revision
      */
     record Result(String message, String parent, List<Change> changes, List<String> effects, boolean isNew) {}
 
     Agreement.View view();
 
-    /** The seconds until the newest revision is rolled back, if it awaits confirmation. */
+    /** The seconds left to confirm the newest revision before it is rolled back; empty if it needs no confirmation. */
     Optional<Long> secondsLeft();
 
     /** Reads a revision by its number or id. If the name is empty, reads the revision that this node runs. */
@@ -46,10 +46,13 @@ public interface Revisions {
 
     Result apply(Draft draft, boolean isDryRun);
 
-    /** Restores the named revision. By default, restores the latest one whose text differs from the current text. */
+    /** Restores the named revision or, without a name, the newest revision whose text differs from the current one. */
     Result rollback(Optional<String> name, boolean isDryRun);
 
-    /** Confirms a revision so that it is not rolled back. Also clears the alert for revisions lost in a partition. */
+    /**
+     * Confirms the newest revision, to prevent its rollback. Also clears the alert about revisions that were discarded
+     * after a network partition.
+     */
     Result confirm();
 
     /** Creates a revision by applying a function to the current configuration. Comments in the text are kept. */

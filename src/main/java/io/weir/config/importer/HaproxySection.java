@@ -85,7 +85,7 @@ final class HaproxySection {
             throw line.refusal("a frontend has no servers; move this line to a backend, or make the section a listen");
         }
         if (section.keyword().equals("backend") && Patterns.matches(line.keyword(), "bind|(use|default)_backend")) {
-            if (section.block.contains(line)) { // no warning if the line is inherited from a "defaults" section
+            if (section.block.contains(line)) { // warn only if the line is not inherited from "defaults"
                 remarks.differs(line, "HAProxy ignores this in a backend too; move it to a frontend, or remove it");
             }
             return;
@@ -300,7 +300,7 @@ final class HaproxySection {
         return backend.timeoutOr("tunnel", Math.min(client, server));
     }
 
-    /** Returns a timeout in milliseconds. To HAProxy, a timeout of 0 is the same as none. */
+    /** Returns a timeout in milliseconds, or {@code otherwise} if it is unset or 0, which HAProxy treats as unset. */
     private long timeoutOr(String name, long otherwise) {
         long millis = timeouts.getOrDefault(name, 0L);
         return millis > 0 ? millis : otherwise;

@@ -207,8 +207,8 @@ final class NginxServer {
     }
 
     /**
-     * Whether nginx selects a server for each datagram. That happens if a UDP session ends with its first datagram:
-     * with "proxy_requests 1", or with "proxy_responses 0" and no request limit. Other limits cause a warning.
+     * Whether nginx selects a server for each datagram. It does so with "proxy_requests 1", or with "proxy_responses 0"
+     * and no request limit, as each datagram then ends its session. Other values of these directives cause a warning.
      */
     private boolean isPerDatagram() {
         if (!listensOn(Protocol.UDP)) {

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /** Converts nginx's {@code upstream} blocks, and servers that {@code proxy_pass} names directly, to pools. */
 final class NginxUpstreams {
 
-    /** The settings of a server block that affect its upstream. {@code tries} limits the attempts; 0 means no limit. */
+    /** A server block's settings for its upstream. {@code tries} is the limit on connection attempts, or 0 for none. */
     record Use(boolean isUdp, boolean isPerDatagram, int tries, Optional<Directive> healthCheck) {}
 
     private final Draft draft;
@@ -45,7 +45,7 @@ final class NginxUpstreams {
         return declared.values().stream().filter(upstream -> !used.contains(upstream));
     }
 
-    /** The pool for a proxy_pass destination; empty if nginx would close the connection. */
+    /** Returns the server pool for a proxy_pass destination; empty if nginx would close the connection instead. */
     Optional<Pool> pool(Directive pass, String destination, Use use) {
         if (destination.isEmpty() || (pass.word(1).contains("$") && !has(destination) && !destination.contains(":"))) {
             return Optional.empty();

@@ -27,7 +27,7 @@ import java.util.function.Function;
 /** Reads and writes the targets of a group: a string or a map for one target, a vector for several. */
 public final class GroupKind implements Kind<Group> {
 
-    /** Only for writing target lists and their schema. It cannot parse targets, as it has no proxy's defaults. */
+    /** An instance for writing target lists and their JSON schema. Parsing needs an instance for a specific proxy. */
     public static final GroupKind ANY = new GroupKind(HealthCheck.DEFAULT, List.of());
 
     private final Kind<HealthCheck> healthCheck;

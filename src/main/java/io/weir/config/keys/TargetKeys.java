@@ -53,7 +53,7 @@ public final class TargetKeys {
 
     public record Member(Target target, TargetOptions options, boolean isOptional) {}
 
-    /** Used only to write targets and their JSON schema. {@link #read} parses targets with the proxy's defaults. */
+    /** Writes targets and their JSON schema. To parse a target, use {@link #read}, which knows the proxy's defaults. */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
                     ALLOWED,
                     keys -> read(keys, HealthCheckKeys.STRUCTURE, List.of()).member())
@@ -93,7 +93,7 @@ public final class TargetKeys {
         }
     }
 
-    /** Converts a target that is written as a string to the equivalent map. */
+    /** Converts a target in its short form, such as "10.0.0.1:80", to the equivalent map. */
     static Optional<Value> expanded(Value value) {
         if (!(value.edn() instanceof Edn.Text(String text, int line))) {
             return Optional.of(value);
@@ -115,7 +115,7 @@ public final class TargetKeys {
         return Optional.of(new Value(new Edn.Table(entries, line), value.path(), value.findings()));
     }
 
-    /** @param listener the proxy's ports if it listens on several; otherwise empty */
+    /** Parses one target. {@code listener} has the proxy's listening ports, or is empty if there is only one port. */
     static Draft read(Keys<Member> member, Kind<HealthCheck> healthCheck, List<PortRange> listener) {
         Keys<Target> keys = member.part(Member::target);
         Optional<Integer> port = port(keys, listener);
@@ -173,7 +173,7 @@ public final class TargetKeys {
         return listener.isEmpty() ? keys.refuse("port", "is missing; ports are 1-65535") : Optional.of(0);
     }
 
-    /** Reads a target's port. The listener's own port range is accepted too, and is the same as omitting the port. */
+    /** Reads a target's port. A range equal to the listener's port range is allowed, and keeps each packet's port. */
     private static Optional<Integer> portOrSame(Value value, List<PortRange> listener) {
         if (!CommonKinds.isRange(value)) {
             return PORT.read(value);

@@ -28,7 +28,7 @@ public record Value(Edn edn, String path, ConfigFindings findings) {
         }
     }
 
-    /** Reports that the value is not of an allowed type. */
+    /** Reports that the value has the wrong type. {@code allowed} tells the user what is accepted. */
     public <T> Optional<T> refuseFor(String allowed) {
         return refuse("found " + description(edn) + "; " + allowed);
     }

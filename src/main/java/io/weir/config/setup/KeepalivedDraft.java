@@ -66,8 +66,8 @@ final class KeepalivedDraft {
         String command = Stream.concat(vips.keySet().stream(), gateways.keySet().stream())
                 .map(IpAddress::toString)
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash /usr/lib/weir/weir-vips ", "\""));
-        // Normally a VRRP sync group tracks the weir_ready script. Without gateway addresses there is only one VRRP
-        // instance, which keepalived does not accept as a sync group. So that instance tracks the script itself.
+        // The health script weir_ready is normally tracked by a VRRP sync group. Without gateway addresses there is
+        // only one VRRP instance, too few for a sync group. That instance then tracks the script itself.
         String tracked = (gateways.isEmpty() ? "        weir_ready\n" : "") + (isShared ? "        weir_vips\n" : "");
         String plain = instance("clients", clients, priority, vips, unicast);
         String first = (isShared ? FOLLOWER.formatted(command) : "") + plain.substring(0, plain.lastIndexOf('}'))
@@ -91,7 +91,7 @@ final class KeepalivedDraft {
     /** The interface and prefix length with which keepalived adds an address. */
     private record Place(String interfaceName, int prefixLength) {}
 
-    /** The interface and addresses for unicast VRRP. They serve all VRRP instances: only one peer address is known. */
+    /** The interface and addresses for unicast VRRP. All instances share them, as only one peer address is known. */
     private record Unicast(String interfaceName, IpAddress own, IpAddress peer) {
 
         String lines() {
@@ -105,7 +105,7 @@ final class KeepalivedDraft {
         return word.isEmpty() ? "weir" : word;
     }
 
-    /** Derives the VRRP router ID from an address. Both hosts compute the same ID, and other pairs rarely share it. */
+    /** Derives the VRRP router ID from an address, so that both hosts agree and other VRRP pairs rarely collide. */
     private static int number(IpAddress address) {
         int last = address.bytes()[address.bytes().length - 1] & 0xff;
         return last == 0 ? 1 : last;

@@ -25,13 +25,13 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * The BPF map {@code persistence}, which binds clients to servers. A write from Java may overwrite a binding that the
- * data path has just stored. The next expiry scan repairs this, by storing the binding again from the client's flow.
+ * The BPF map {@code persistence}, which remembers each client's server. A write from Java may overwrite an entry that
+ * the data path has just stored. The next scan for expired flows restores the entry from the client's flow.
  *
  * @param clock the BPF clock, in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
-    /** New entries from peers are backdated by this many jiffies, so that they do not look like local changes. */
+    /** A peer's new entry gets a change time this many jiffies ago, so that it is not replicated as a local change. */
     private static final int LONG_AGO = 1 << 24;
 
     @Override

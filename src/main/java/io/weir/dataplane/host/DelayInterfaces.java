@@ -13,23 +13,23 @@ import java.util.stream.Stream;
 public enum DelayInterfaces {
     FRAGMENTS(0),
     TICK(2),
-    /** A veth pair that stays down. Route lookups use it as the incoming interface if the real one does not forward. */
+    /** A veth pair that stays down. Route lookups name it as the ingress device if the real one has forwarding off. */
     ROUTES(4);
 
     /** The entry type under which {@link HostRecord} lists these interfaces. */
     static final String KIND = "waiting-line";
 
-    /** The queue's size limit. It is never reached, as at most 512 IP fragments of up to 64 KiB each are queued. */
+    /** The size limit of the veth's packet queue. The queue never fills: it holds at most 512 fragments of 64 KiB. */
     private static final int QUEUE_BYTES = 64 << 20;
 
-    /** The suffix of the first interface's name. The second interface's suffix is one higher. */
+    /** The name of the veth pair's first interface ends in this number, and the other name in the next number. */
     private final int number;
 
     DelayInterfaces(int number) {
         this.number = number;
     }
 
-    /** Creates the veth pair and adds it to the record, or reuses the pair that an earlier process created. */
+    /** Creates the veth pair or reuses an existing one, and notes it in {@code record} so that it can be removed. */
     public RateLimitedVeth open(HostRecord record, int roundsPerSecond) {
         record.add(List.of(new HostRecord.Entry(KIND, name(record, number), "")));
         return RateLimitedVeth.open(name(record, number), name(record, number + 1), roundsPerSecond, QUEUE_BYTES);

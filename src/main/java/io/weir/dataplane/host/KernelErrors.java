@@ -10,7 +10,6 @@ public final class KernelErrors {
 
     private KernelErrors() {}
 
-    /** @throws DataplaneException if the work throws a {@link KernelException} */
     public static <T> T translate(Supplier<T> work) {
         try {
             return work.get();

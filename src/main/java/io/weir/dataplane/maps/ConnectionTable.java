@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  */
 final class ConnectionTable {
 
-    /** A cleanup runs after this many removals, not after each, because it can take tens of milliseconds. */
+    /** Clean up once this many proxies or targets were removed. A cleanup can take tens of milliseconds. */
     private static final int GONE_BEFORE_A_WALK = 256;
 
     private final BpfMap connections;
@@ -25,13 +25,9 @@ final class ConnectionTable {
     private final Supplier<Set<Integer>> proxies;
     private final Supplier<Set<Integer>> targets;
 
-    /** The number of removals since the last cleanup. Starts at 1 to clean up after an earlier process. */
+    /** Removed proxies and targets since the last cleanup. Starts at 1, as an earlier process may have left some. */
     private int gone = 1;
 
-    /**
-     * @param proxies supplies the proxy numbers in use
-     * @param targets supplies the target indices in use
-     */
     ConnectionTable(Function<String, BpfMap> maps, Supplier<Set<Integer>> proxies, Supplier<Set<Integer>> targets) {
         this.connections = maps.apply(MapShape.CONNECTIONS);
         this.failures = maps.apply(MapShape.FAILURE_COUNTS);

@@ -53,7 +53,7 @@ import java.util.stream.Stream;
  */
 public final class Takeover implements AutoCloseable {
 
-    /** The second pass also copies flows created this long before the first pass began, as the BPF clock lags. */
+    /** Flows are copied in two passes. The BPF clock lags, so pass 2 also covers this much time before pass 1. */
     private static final int OVERLAP_SECONDS = 2;
 
     private static final long EVICTION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -125,7 +125,7 @@ public final class Takeover implements AutoCloseable {
         boolean hasSniMaps = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // Load the SNI program, which creates its maps. If the kernel refuses it, only SNI routes are affected.
+            // This call loads the SNI program and creates its maps. A failure is ignored: it affects only SNI routes.
             objects.refusal(BpfObjects.HELLO);
         }
         if (isNew) {
@@ -136,7 +136,7 @@ public final class Takeover implements AutoCloseable {
         pauseExpiry(sources, jiffies);
         copy(sources, isNew, jiffies);
         if (hasSniMaps) {
-            DelayedBinding.start(objects); // must follow copy(), to reuse the copied SYN cookie secret
+            DelayedBinding.start(objects); // start this after copy(), so that it reuses the old SYN cookie secret
         }
         begin(jiffies);
         pauseExpiry(sources, jiffies);
@@ -192,7 +192,7 @@ public final class Takeover implements AutoCloseable {
             if (PortIndex.exists(sources.getLast().maps())) {
                 PortIndex.create(objects.maps(), sizes);
             }
-            begin(jiffies); // copyMaps() has overwritten the settings with the old values
+            begin(jiffies); // write the settings again, because copyMaps() has replaced them with the old ones
             pauseExpiry(sources, jiffies);
             newest.copyFlows();
             newest.copyCounts();
@@ -210,8 +210,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Pauses flow expiry in the old and new maps. Call this before each long step, because the pause times out. Old
-     * maps of another ABI may not support the pause. Their programs then expire flows and count them in the old maps.
+     * Pauses flow expiry in the old and new maps. The pause times out, so renew it before each long step. Old maps of
+     * another ABI may not support a pause and are skipped, so their flows keep expiring and are counted there.
      */
     private void pauseExpiry(List<MapSets.Opened> sources, Jiffies jiffies) {
         long now = now();
@@ -230,7 +230,7 @@ public final class Takeover implements AutoCloseable {
         }
     }
 
-    /** Returns the tick rate of jiffies. Starts the expiry timer if needed, because the timer reports the jiffies. */
+    /** Returns the kernel's tick rate (HZ). If it is not stored yet, starts the expiry timer to read the jiffies. */
     private Jiffies clock(Map<String, BpfMap> own, Set<String> adopted) {
         if (adopted.contains(MapShape.EXPIRY)) {
             try (SettingsTable table =
@@ -238,7 +238,8 @@ public final class Takeover implements AutoCloseable {
                 return table.jiffies();
             }
         }
-        // The timer cannot start without timeouts in jiffies, so use an assumed tick rate for now.
+        // The real tick rate is known only once the timer runs, but the timer needs timeouts in ticks. So assume a
+        // rate.
         settings.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
         objects.startExpiry();
         Jiffies found = Jiffies.at(now(), System.nanoTime());

@@ -34,7 +34,7 @@ public sealed interface Event {
      */
     sealed interface Command extends Event {}
 
-    /** Replaces the whole configuration. Interfaces that the operator has attached or detached stay as they are. */
+    /** Replaces the whole configuration. An operator's manual attach or detach of an interface stays in effect. */
     record Apply(Desired desired) implements Command {}
 
     /** Replaces the whole configuration, and restores the previous one if the kernel refuses any part. */
@@ -64,7 +64,6 @@ public sealed interface Event {
 
     record AddSniRoute(String proxy, SniRoute route) implements Command {}
 
-    /** Replaces the SNI route with the same name. */
     record ReplaceSniRoute(String proxy, SniRoute route) implements Command {}
 
     /** Removes an SNI route. The host name must be normalized as in {@link SniRoute}. */
@@ -73,14 +72,14 @@ public sealed interface Event {
     /** Replaces the targets of an SNI route. The host name must be normalized as in {@link SniRoute}. */
     record ReplaceSniTargets(String proxy, String hostname, Group group) implements Command {}
 
-    /** Attaches the data path to interfaces even if no listener uses them, or reverses an earlier detach. */
+    /** Attaches the data path to interfaces, even if no listener uses them or an operator detached them earlier. */
     record AttachInterfaces(List<String> names) implements Command {
         public AttachInterfaces {
             names = List.copyOf(names);
         }
     }
 
-    /** Detaches the data path from interfaces, even those with listeners, until they are explicitly attached. */
+    /** Detaches the data path from interfaces, even if listeners use them. Only an explicit attach reverses this. */
     record DetachInterfaces(List<String> names) implements Command {
         public DetachInterfaces {
             names = List.copyOf(names);
@@ -103,7 +102,7 @@ public sealed interface Event {
      *
      * @param proxy the proxy; empty for every proxy that has the target
      * @param timeout the drain's timeout; empty for the configured one
-     * @param connections the target's connections by proxy, which the engine fills in
+     * @param connections the number of the target's connections in each proxy; the engine sets this field
      */
     record StartDrain(
             Optional<String> proxy, Endpoint target, Optional<Duration> timeout, Map<String, Long> connections)
@@ -125,7 +124,7 @@ public sealed interface Event {
     /** Cancels a drain, so that the target gets new connections again. */
     record Undrain(Optional<String> proxy, Endpoint target) implements Command {}
 
-    /** Opens, closes or resets a target's circuit in one proxy or, if {@code proxy} is empty, in all proxies. */
+    /** Opens, closes or resets a target's circuit breaker. An empty {@code proxy} means all proxies. */
     record ForceCircuit(Optional<String> proxy, Endpoint target, CircuitAction action) implements Command {}
 
     enum CircuitAction {
@@ -159,7 +158,7 @@ public sealed interface Event {
         }
     }
 
-    /** An observation, which unlike a command is never refused. Queued observations of one type are merged. */
+    /** An observation. Unlike a command, it is never refused. Queued observations of the same type are merged. */
     sealed interface Fact extends Event {
         /** Merges this event with an older queued event of the same type. By default, the older event is discarded. */
         default Fact after(Fact earlier) {
@@ -173,11 +172,11 @@ public sealed interface Event {
     /**
      * The state that was saved before a restart. This event arrives before the first configuration.
      *
-     * @param conditions the runtime state of the targets, with health from this node's own checks only
+     * @param conditions the targets' runtime state. It includes this node's health check results, but not its peers'
      * @param overrides the interfaces that the operator attached (true) or detached (false)
      * @param circuits the circuit breaker updates from the cluster that were already applied and must not be repeated
      * @param drains the drain updates from the cluster that were already applied
-     * @param draining the peers whose connections the drains in progress were waiting for
+     * @param draining the peers that the unfinished drains were still waiting for
      */
     record Restored(
             Conditions conditions,
@@ -187,7 +186,6 @@ public sealed interface Event {
             Set<NodeId> draining)
             implements ExternalFact {}
 
-    /** Reports all current interfaces of the host, by name. */
     record LinksChanged(Map<String, Link> links) implements Fact {
         public LinksChanged {
             links = Map.copyOf(links);
@@ -218,7 +216,7 @@ public sealed interface Event {
     record NetworkChanged() implements Fact {}
 
     /**
-     * The DNS results for host names in routes and targets. Names that are not in the map keep their addresses.
+     * The DNS results for host names in routes and targets. A name that is not in {@code addresses} is unchanged.
      *
      * @param former addresses that each name had earlier and that DNS may return again
      */
@@ -244,7 +242,8 @@ public sealed interface Event {
     record HealthChanged(Map<ProxyTarget, Optional<Checked>> targets) implements Fact {
 
         /**
-         * @param error the message of the last failed check, or empty. With status UNKNOWN, why no check could run
+         * @param error the message of the last failed check, or empty. If the status is UNKNOWN, it says why the check
+         *     could not run
          * @param isLocalFault whether the check failed because this host has no route or link to the target. Such a
          *     failure says nothing about the target, so it is not sent to peers
          */

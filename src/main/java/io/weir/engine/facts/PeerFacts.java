@@ -70,7 +70,7 @@ record PeerFacts(
                 .orElse(Map.of());
     }
 
-    /** Discards the peers' connection counts for a target's previous drain, when this node starts a new drain. */
+    /** Discards the connection counts that peers reported for a target. Call this when a new drain of it starts. */
     PeerFacts forgettingDrain(ProxyTarget target) {
         return drains.containsKey(target) ? withDrains(ConditionCopies.minus(drains, target)) : this;
     }

@@ -57,7 +57,7 @@ record GroupPlan(List<PlannedTarget> targets, TableDemand v4, TableDemand v6) {
      */
     record TableDemand(List<Member> members, List<Integer> sizes, TableOrder order) {
 
-        /** Whether all weights are zero, in which case the group needs no table. */
+        /** Whether all weights are zero, so that the target group needs no lookup table. */
         boolean isEmpty() {
             return members.stream().allMatch(member -> member.weight() == 0);
         }

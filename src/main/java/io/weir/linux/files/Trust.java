@@ -62,8 +62,8 @@ record Trust(int self, Set<Integer> users, Set<Integer> groups) {
     }
 
     /**
-     * Whether the Weir service runs as this user, that is, whether the user owns /run/weir. Only root can set the
-     * owner, so Weir commands that run as root trust this user. They must keep the files they create accessible to it.
+     * Whether this user owns /run/weir, and so is the user of the Weir service. Only root can set that owner, so Weir
+     * commands that run as root trust the user. Files that such commands create must stay accessible to the user.
      */
     static boolean isServiceUser(int user) throws IOException {
         return Entry.of(OwnFiles.RUN)

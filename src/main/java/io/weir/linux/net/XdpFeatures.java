@@ -27,10 +27,10 @@ public record XdpFeatures(long bits) {
     private static final int NETDEV_A_DEV_IFINDEX = 1;
     private static final int NETDEV_A_DEV_XDP_FEATURES = 3;
 
-    /** The size of struct genlmsghdr. */
+    /** The size of the generic netlink header (struct genlmsghdr). */
     private static final int HEADER = 4;
 
-    /** Whether the interface accepts redirected frames at present. */
+    /** Whether the interface currently accepts frames from XDP_REDIRECT. */
     public boolean takesFrames() {
         return (bits & NDO_XMIT) != 0;
     }

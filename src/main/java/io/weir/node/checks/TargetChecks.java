@@ -76,14 +76,14 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Takes the targets to check from the snapshot.
+     * Updates the set of health checks to match the targets in the engine's snapshot.
      *
      * @param remembered the targets that DNS returns now or returned earlier; they keep their health status
      */
     synchronized void update(Snapshot snapshot, Settings settings, Set<ProxyTarget> remembered) {
         // Most updates only change a target's health, so the list of checks can usually be reused.
         Map<ProxyTarget, Probe> probes = hasSameChecks(snapshot) ? configured : probes(snapshot.proxies(), settings);
-        probes = probes.equals(configured) ? configured : probes; // reuse the old map, so equals() below is fast
+        probes = probes.equals(configured) ? configured : probes; // equals() below is fast on the same instance
         Set<ProxyTarget> absent = new HashSet<>(remembered);
         if (!absent.isEmpty() && !settings.control().health().enabled()) {
             Set<String> checked =
@@ -101,7 +101,10 @@ final class TargetChecks implements AutoCloseable {
         checkReported(results);
     }
 
-    /** Whether the checks are unchanged: the configuration is the same, and no proxy with host names has changed. */
+    /**
+     * Whether the health checks can be reused, because neither the configuration nor any proxy that has host names as
+     * targets has changed.
+     */
     private boolean hasSameChecks(Snapshot snapshot) {
         List<ProxyStatus> after = snapshot.proxies();
         return snapshot.desired().equals(seen.desired())
@@ -132,8 +135,8 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Selects the targets that this node checks. It skips a target that is assigned to peers, but only while the target
-     * is healthy on this node and no peer reports a failed check.
+     * Selects the targets that this node checks. A target that peers check is skipped, but only while this node
+     * considers the target healthy and no peer reports a failed check.
      */
     private void updateLocal(Map<ProxyTarget, Probe> probes, Set<ProxyTarget> absent, CheckResults results) {
         Map<ProxyTarget, Set<NodeId>> shared = checkedByPeers;
@@ -141,7 +144,7 @@ final class TargetChecks implements AutoCloseable {
         shared.keySet().stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(local) || !absent.equals(former)) {
             local = remaining;
-            prober.setTargets(remaining, absent, results::status); // unlisted targets are no longer reported
+            prober.setTargets(remaining, absent, results::status); // this also stops the reports for all other targets
         }
     }
 
@@ -165,7 +168,7 @@ final class TargetChecks implements AutoCloseable {
         listener.accept(enabledChecks(probes));
     }
 
-    /** Reports a target's health again if the engine has lost it, for example after a removal and re-addition. */
+    /** Reports a target's health again if the engine has lost it, as when the target was removed and added again. */
     private void reportForgotten(CheckResults results) {
         prober.reportAgain(local.keySet().stream()
                 .filter(target -> results.status(target) == HealthTrack.Status.UNKNOWN)
@@ -202,7 +205,6 @@ final class TargetChecks implements AutoCloseable {
         return checkedByPeers.getOrDefault(target, Set.of());
     }
 
-    /** Checks a target now. Returns empty if the target has no health check. */
     Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target) {
         return prober.checkNow(target).or(() -> checkOnce(target));
     }

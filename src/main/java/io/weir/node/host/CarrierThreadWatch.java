@@ -18,7 +18,7 @@ public final class CarrierThreadWatch {
     private static final Duration INTERVAL = Duration.ofMillis(500);
     private static final Duration STALL_TIMEOUT = Duration.ofMillis(250);
 
-    /** The carrier thread limit. It exceeds the number of concurrent health checks, which may each block a carrier. */
+    /** This limit is high because each of the concurrent health checks may block one carrier thread. */
     private static final int MAX_CARRIERS = 8192;
 
     private static final int MAX_WAKEUPS = 4096;
@@ -55,8 +55,8 @@ public final class CarrierThreadWatch {
             return;
         }
         carriers.setParallelism(Math.min(4 * busy, MAX_CARRIERS));
-        // The JDK starts a new carrier thread only when a task is added to an empty queue, or makes a queue full. The
-        // queue is not empty, as it holds the test thread from check(). So fill it with empty tasks.
+        // The JDK starts a new carrier thread only if a new task finds its queue empty, or fills the queue. The queue
+        // is not empty, because the probe thread that check() started is still waiting. So fill it with empty tasks.
         for (int i = 0;
                 i < MAX_WAKEUPS && carriers.getPoolSize() == size && carriers.getMountedVirtualThreadCount() == busy;
                 i++) {

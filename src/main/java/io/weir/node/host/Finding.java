@@ -12,9 +12,9 @@ public record Finding(Level level, String text) {
 
     /** The severity of a finding, with the most severe first. */
     public enum Level {
-        /** The finding stops traffic. */
+        /** The check found a fault that stops traffic. */
         PROBLEM("✗"),
-        /** The finding may stop traffic, or may admit unwanted traffic. */
+        /** The check found something that may stop traffic, or may admit unwanted traffic. */
         WARNING("!"),
         GOOD("✓");
 
@@ -29,7 +29,6 @@ public record Finding(Level level, String text) {
         }
     }
 
-    /** Converts the problems that a running node would report into findings of the given level. */
     public static List<Finding> of(Level level, List<Outage> outages) {
         return outages.stream().map(outage -> new Finding(level, outage.text())).toList();
     }

@@ -35,7 +35,7 @@ public final class HostWatch implements AutoCloseable {
     /** How often to poll interfaces. Some changes, such as another tool's XDP program, cause no kernel event. */
     private static final int INTERFACE_POLL_SECONDS = 30;
 
-    /** Network changes come in bursts. All changes within this time are handled together. */
+    /** Network changes come in bursts, so all changes within this many milliseconds are handled together. */
     private static final int BURST_MS = 100;
 
     private final Engine engine;
@@ -73,8 +73,8 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Runs {@code task} as soon as an address is added or removed, without waiting for further changes or for the
-     * engine. Speed matters: a {@code :local} listener accepts only the host addresses that the data path knows.
+     * Runs {@code task} as soon as a host address is added or removed, without batching or waiting for the engine. A
+     * {@code :local} listener accepts traffic for a new address only once the data path has been told about it.
      */
     public HostWatch onAddressChange(Runnable task) {
         scheduler.every("addresses", Duration.ofNanos(1), () -> {
@@ -93,8 +93,8 @@ public final class HostWatch implements AutoCloseable {
     }
 
     /**
-     * Reports the interfaces and routes to the engine. If an interface disappears during the lookup, or no file
-     * descriptor is free, the report is retried within a second.
+     * Reports the interfaces and routes to the engine. A failed report is retried within a second. It can fail if an
+     * interface disappears during the lookup, or if no file descriptor is free.
      */
     private synchronized void reportAll() {
         try {
@@ -109,7 +109,7 @@ public final class HostWatch implements AutoCloseable {
     private void pollTargets() {
         polls++;
         Map<Integer, Endpoint> before = polledTargets;
-        polledTargets = engine.snapshot().targets(); // the same object until a target is added or removed
+        polledTargets = engine.snapshot().targets(); // the map is replaced only if a target is added or removed
         if (mustRetry
                 || polls % INTERFACE_POLL_SECONDS == 0
                 || (polledTargets != before && !targets().equals(reportedTargets))

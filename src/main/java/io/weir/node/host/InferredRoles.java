@@ -38,8 +38,8 @@ public final class InferredRoles implements VipWatch.Inference {
     }
 
     /**
-     * Finds the keepalived configuration file that names this FIFO. Tries the files on keepalived's command lines, then
-     * the default path. The default is needed because the Weir service cannot see other users' command lines.
+     * Finds the keepalived configuration file that names this FIFO. First tries the files that running keepalived
+     * processes name as arguments. Then tries the default path, as the Weir service cannot see other users' arguments.
      */
     private static Optional<KeepalivedFile> file(Path fifo) {
         Stream<List<String>> commands = ProcessHandle.allProcesses().flatMap(process -> keepalived(process.pid()));

@@ -28,10 +28,10 @@ public interface Probes {
     /** Checks a target now, even if it is assigned to other nodes. Returns empty if it has no health check. */
     Optional<CompletionStage<CheckResult>> checkNow(ProxyTarget target);
 
-    /** The status of each target host name, sorted by name. */
+    /** Returns the DNS status of each host name that a target uses, sorted by name. */
     Collection<NameStatus> names();
 
-    /** Resolves a name now. Empty if no target uses the name. */
+    /** Looks up a host name in DNS now. Returns empty if no target uses the name. */
     Optional<CompletionStage<NameStatus>> resolveNow(String host);
 
     Subscription<NameStatus> subscribe(int capacity);

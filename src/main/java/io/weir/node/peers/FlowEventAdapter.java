@@ -24,7 +24,7 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
                 record(opened.connection(), raw, opened.age(), Duration.ZERO, CloseFlags.NONE)
                         .ifPresent(flow -> listener.opened(flow, raw.nanos()));
             case FlowEvent.Closed closed -> {
-                // The idle time shows a peer whether the idle timeout or an operator ended the connection.
+                // Send the idle time, so that a peer can tell an idle timeout from a deletion by an operator.
                 Optional<Duration> idleIfDeleted =
                         raw.what() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP
                                 ? Optional.of(end.idle())

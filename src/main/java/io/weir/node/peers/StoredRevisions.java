@@ -103,7 +103,7 @@ public record StoredRevisions(
                     Optional.of(own).filter(_ -> !own.proxies().isEmpty()).map(_ -> first(own, file));
             Desired desired = first.map(revision -> read(revision, own.settings(), lists, Map.of()))
                     .orElse(own);
-            // Store the allow and deny lists without this node's name, so that all nodes build the same revision.
+            // Embed the allow and deny lists without this node's name, so that all nodes build an identical revision.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();
@@ -120,9 +120,9 @@ public record StoredRevisions(
     }
 
     /**
-     * Refuses to start with an older configuration revision than the one that ran last. The {@link RunRecord} names
-     * that revision. If the record is missing, any newer revision whose file is damaged is assumed to have run last. A
-     * damaged record proves that some revision has run, so the node then refuses to start if it finds no revision.
+     * Throws if the node would start with an older configuration revision than it ran last. The {@link RunRecord} file
+     * names the last revision that ran. If that file is missing, a newer but damaged revision counts as the last one.
+     * If that file is damaged, some revision must have run, so the node may not start without any revision.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);
@@ -181,7 +181,7 @@ public record StoredRevisions(
         return Revision.of(Optional.empty(), origin, 0, List.of(), text);
     }
 
-    /** @param known the allow and deny lists that are already in memory and need not be read again, by file */
+    /** Parses a revision. {@code known} maps files to their allow or deny lists, which are then not read again. */
     static Desired read(Revision revision, Settings own, Optional<Path> lists, Map<Path, Prefixes> known) {
         return SharedText.read(revision.text(), "revision " + revision.header().number(), own, lists, known)
                 .runnable();

@@ -43,7 +43,7 @@ public final class ConfigWatch implements AutoCloseable {
         return this;
     }
 
-    /** Watches all directories on the file's path. Repeats if a symlink changed while the watches were added. */
+    /** Watches every directory on the file's path. Starts over if a symlink on the path changed in the meantime. */
     private void watchPath() {
         do {
             path = PathResolution.of(file);

@@ -26,8 +26,8 @@ import java.util.function.Function;
 public record NodeFile(ConfigFile content, List<String> listWarnings) {
 
     /**
-     * Reads the configuration file with its allow and deny lists. If the node has a stored configuration revision, it
-     * runs that revision's proxies instead of the file's. Errors in the file's lists are then ignored.
+     * Reads the configuration file with its allow and deny lists. Errors in the lists are ignored if the node has a
+     * stored configuration revision, because the node then runs the revision's proxies instead of the file's.
      *
      * @throws ConfigException with all errors in the file
      */
@@ -42,7 +42,7 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         }
     }
 
-    /** Reads the file without its allow and deny lists. Returns empty if the file has errors or is not regular. */
+    /** Reads the configuration, but not its allow and deny lists. Empty if it is invalid or not a regular file. */
     private static Optional<ConfigFile> withoutLists(Path file) {
         try {
             return Optional.of(file)
@@ -57,7 +57,7 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         return atStart(file, StoredClientLists::of);
     }
 
-    /** @param copies returns the saved allow and deny lists for a pin path */
+    /** @param copies given the node's bpffs pin path, returns the last saved copies of its allow and deny lists */
     static NodeFile atStart(Path file, Function<Path, StoredClientLists> copies) {
         ConfigFile read;
         try {

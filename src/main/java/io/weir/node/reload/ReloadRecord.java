@@ -29,7 +29,7 @@ public final class ReloadRecord {
         }
     }
 
-    /** Opens the record. Sequence numbers continue from the number in an existing file. */
+    /** Opens the file of reload results. If it exists, the numbering of reloads continues from its last number. */
     public ReloadRecord(Path file) {
         this.file = file;
         this.number = lastNumber(file);
@@ -86,8 +86,8 @@ public final class ReloadRecord {
     }
 
     /**
-     * Saves a copy of the node's configuration file if {@code :revisions} is on. The node then runs the cluster's
-     * shared configuration instead, so the copy is needed to detect later edits of the file.
+     * Saves a copy of the node's configuration file if {@code :revisions} is on. In that mode the node runs the
+     * cluster's shared configuration, so edits of the file can be detected only by comparing it with this copy.
      */
     public void recordOwnFile(Desired content) {
         if (content.settings().revisions()) {

@@ -41,9 +41,9 @@ final class StateFile {
         }
 
         /**
-         * Whether to restore a state file that has the header {@code earlier}. True if the data path is still pinned,
-         * or if the host has rebooted. In all other cases the operator has detached the data path, and the state is
-         * restored only if the configuration file has the same path as before.
+         * Whether to restore the state file whose header lines are {@code earlier}. Always true if the data path is
+         * still pinned, or if the host has rebooted. If neither is the case, the operator must have detached the data
+         * path. The state is then restored only if the configuration file has the same path as before.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());
@@ -171,7 +171,7 @@ final class StateFile {
         return failure;
     }
 
-    /** Returns why an existing state file could not be read at startup. */
+    /** Returns the error that made the state file unreadable at startup, if there was one. */
     Optional<String> loss() {
         return loss;
     }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class LargeScrapeTest {
 
     @Test
-    void concurrent_scrapes_each_get_the_whole_page_in_chunks() {
+    void concurrent_scrapes_each_get_all_metrics_in_a_chunked_response() {
         Endpoint[] targets = IntStream.rangeClosed(1, 1000)
                 .mapToObj(port -> Endpoint.of("10.0.0.1", port))
                 .toArray(Endpoint[]::new);

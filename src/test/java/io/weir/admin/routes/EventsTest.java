@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Reads the event stream over a raw socket, as a browser would. */
+/** Tests the admin API's stream of server-sent events. The tests read the stream over a raw socket. */
 @Timeout(180) // generous, because it only has to catch a hung test
 class EventsTest {
 
@@ -61,7 +61,7 @@ class EventsTest {
                     .write(("GET /api/v1/events" + query + " " + version + "\r\nHost: localhost\r\n\r\n")
                             .getBytes(StandardCharsets.US_ASCII));
             lines = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
-            until(": weir"); // the subscription is active after this line
+            until(": weir"); // the server sends this SSE comment once the subscription is active
         }
 
         String until(String start) throws IOException {
@@ -219,7 +219,7 @@ class EventsTest {
     }
 
     @Test
-    void connection_events_are_sent_on_request() throws IOException {
+    void connection_events_are_streamed_to_a_client_that_subscribes_to_them() throws IOException {
         try (Reader reader = new Reader("?kinds=connections")) {
             rig.sourced.tell(new Sourced<>(opened(), Optional.empty()));
             JsonNode event = reader.event();
@@ -229,7 +229,7 @@ class EventsTest {
     }
 
     @Test
-    void dns_events_are_sent_on_request() throws IOException {
+    void dns_events_are_streamed_to_a_client_that_subscribes_to_them() throws IOException {
         try (Reader reader = new Reader("?kinds=dns")) {
             List<IpAddress> addresses = List.of(IpAddress.parse("10.0.0.1"), IpAddress.parse("2001:db8::1"));
             rig.lookups.tell(new NameStatus("app.example", addresses, Optional.of(Instant.EPOCH), 0, Optional.empty()));
@@ -253,7 +253,7 @@ class EventsTest {
                 for (int i = 0; i < 20_000; i++) {
                     rig.sourced.tell(new Sourced<>(opened(), Optional.empty()));
                 }
-                // Draining the socket buffers unblocks the writer, which then notices that events were lost.
+                // Reading from the socket unblocks the server's writer, which then notices that it has lost events.
                 reader.socket.getInputStream().skip(1 << 16);
             }
             assertThat(dropped()).isEqualTo(1);

@@ -20,7 +20,7 @@ class DashboardFilesTest {
     private static final Path GENERATED = Path.of("target/generated/resources/io/weir/admin/server/dashboard");
 
     @Test
-    void every_file_is_served_without_a_key_and_cached_by_etag() throws IOException {
+    void every_dashboard_file_is_served_without_an_api_key_and_has_an_etag_for_caching() throws IOException {
         try (Rig rig = new Rig(Rig.settings(Optional.of("the-operators-key")));
                 Stream<Path> sources = Stream.concat(Files.list(SOURCES), Files.list(GENERATED))) {
             assertThat(sources.map(file -> file.getFileName().toString()))
@@ -56,7 +56,7 @@ class DashboardFilesTest {
     }
 
     @Test
-    void files_are_read_only_and_unknown_files_return_404() {
+    void dashboard_files_are_read_only_and_unknown_files_return_404() {
         try (Rig rig = new Rig()) {
             HttpResponse<String> refused = rig.post("/", "{}");
             assertThat(refused.statusCode()).isEqualTo(405);

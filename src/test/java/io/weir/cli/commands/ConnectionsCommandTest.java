@@ -75,7 +75,7 @@ class ConnectionsCommandTest extends NodeCommandFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "n", "no", "yesterday"})
-    void the_delete_option_ends_no_connection_without_confirmation(String answer) {
+    void the_delete_option_ends_no_connection_unless_the_user_confirms(String answer) {
         rig.flows.add(30);
         services.answer = Optional.of(answer);
 

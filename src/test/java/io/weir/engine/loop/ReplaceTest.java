@@ -203,7 +203,7 @@ class ReplaceTest {
     }
 
     @Test
-    void rolling_back_a_reload_does_not_undo_other_commands_that_ran_with_it() {
+    void rolling_back_a_reload_does_not_undo_other_commands_of_the_same_batch() {
         rig.dataplane.refuses = write -> write instanceof Write.Attach;
         CompletableFuture<Snapshot> first =
                 rig.engine.submit(new AddProxy(ProxyText.proxy("a: eth0 82 -> 10.0.0.5:1")));

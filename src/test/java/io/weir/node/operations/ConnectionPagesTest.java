@@ -130,7 +130,7 @@ class ConnectionPagesTest {
         });
     }
 
-    /** Returns an endpoint whose address words and port are -1, 0 or 1, to expose signed comparisons. */
+    /** Returns a random endpoint built from the values -1, 0 and 1, to catch code that compares them as signed. */
     private static Flow.Peer peer(RandomGenerator random, boolean v6) {
         IpAddress address = v6
                 ? new IpAddress(IpAddress.Family.V6, random.nextLong(-1, 2), random.nextLong(-1, 2))
@@ -139,7 +139,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void a_page_shows_the_current_state_of_its_connections() {
+    void a_later_page_of_the_connection_list_shows_changes_made_since_the_first_page() {
         track(IntStream.rangeClosed(1, 8));
         assertThat(ports(after(0, 2))).containsExactly(1, 2);
         table.remove(at(3));
@@ -154,7 +154,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void a_new_listing_includes_connections_that_opened_after_an_earlier_listing() {
+    void listing_connections_again_includes_those_that_opened_since_the_previous_listing() {
         track(IntStream.of(1, 2, 3, 5));
         after(1, 1);
         track(IntStream.of(4));
@@ -172,7 +172,7 @@ class ConnectionPagesTest {
     }
 
     @Test
-    void a_cursor_still_works_after_its_listing_was_evicted_or_expired() {
+    void a_paging_cursor_still_works_after_the_cached_connection_list_was_evicted_or_expired() {
         track(IntStream.rangeClosed(1, 100));
         IntStream.of(10, 20, 30, 40, 50).forEach(port -> after(port, 1));
         assertThat(ports(after(21, 1))).containsExactly(22);

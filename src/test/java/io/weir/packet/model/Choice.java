@@ -88,7 +88,7 @@ final class Choice {
 
     /** The situations in which the model checks whether a flow's previous target may still be used. */
     enum How {
-        /** A new connection reuses a client port. The old connection's target is kept if it accepts connections. */
+        /** A new connection reuses a client port. It goes to the previous target if that target accepts connections. */
         NEW,
         /** Like {@link #NEW}, but the old connection's target is kept only if the hash selects that target again. */
         AFRESH,

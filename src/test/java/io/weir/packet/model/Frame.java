@@ -64,7 +64,8 @@ final class Frame {
         for (int i = 0; i < complement.length; i++) {
             complement[i] = (byte) ~complement[i];
         }
-        // The checksum pads data of odd length with a zero byte. The old data is complemented, so its pad is 0xff.
+        // The checksum pads data of odd length with a zero byte. The old data is added in its one's complement, so its
+        // padding byte is 0xff instead.
         int padding = before.length % 2 == 0 ? 0 : 0xff;
         return new Checksum()
                 .add(~checksum & 0xffff)

@@ -35,9 +35,9 @@ final class Output {
     }
 
     /**
-     * Whether a reply from a server on this host must be sent untranslated. That is the case if a peer owns the flow
-     * and the reply is routed to that peer. The real data path also checks whether this host has the VIP. The model
-     * omits that check, because this host has no VIP in these tests.
+     * Whether this node must leave the translation of a reply to a peer node. This applies if the reply comes from a
+     * server on this host, the peer owns the flow, and the reply is routed to the peer. The real data path also checks
+     * whether this host has the VIP. The model omits that check, because this host has no VIP in these tests.
      */
     static boolean isLeftToPeer(Hook hook, Reading packet, Flow flow) {
         return hook == Hook.EGRESS
@@ -77,9 +77,9 @@ final class Output {
     }
 
     /**
-     * Returns the reason code for a packet to a link-local address. A packet with a VLAN tag or IP options, or above
-     * the MTU, would normally be passed to the kernel's stack. Here it is dropped, because the stack would choose the
-     * wrong interface or find no route.
+     * Returns the reason code for a packet to a link-local address. The packet is dropped if it has a VLAN tag or IP
+     * options, or exceeds the MTU. For other destinations, the kernel's stack would forward such a packet. For a
+     * link-local destination, the stack would choose the wrong interface or find no route.
      */
     private static Reason linkObstacle(Reading packet, Way way) {
         if (packet.tagged || packet.options || packet.bytes() > way.side().mtu()) {

@@ -66,8 +66,8 @@ final class Unconfirmed {
                 && !packet.later
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payload(packet) != 0) {
-            // A data segment cannot be the answer to a SYN, so this packet belongs to another connection. The data path
-            // treats a bare ACK in the same way. This model omits that case, because no test triggers it.
+            // A data segment cannot answer a SYN, so this packet belongs to another connection. The real data path
+            // concludes the same from an ACK without data. The model omits that case, because no test triggers it.
             half.another = true;
             return null;
         }
@@ -163,7 +163,7 @@ final class Unconfirmed {
             if (known == null || isOpening(packet)) {
                 throw new Refusal(chosen.refused());
             }
-            return goOn(packet, memory.renewed(known), false); // an existing UDP flow keeps its target
+            return goOn(packet, memory.renewed(known), false); // an existing UDP flow needs no new target
         }
         if (known != null) {
             return resume(listener, packet, memory.renewed(known), chosen.target());
